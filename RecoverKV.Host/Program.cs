@@ -11,6 +11,7 @@ ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
 try
 {
     MissingCode.Watch();
+    OpenFileLimit.Raise();
     var terminal = Terminal.Standard();
     RawArguments.Check(args);
     return await Cli.RunAsync(args, terminal);

@@ -19,7 +19,10 @@ public static class TestedProgram
     public static string[] Command => Native is null ? Managed : [Native];
 
     /// <summary>The same for a shell.</summary>
-    public static string InShell => string.Join(' ', Command.Select(word => $"'{word.Replace("'", @"'\''")}'"));
+    public static string InShell => Quote(Command);
+
+    /// <summary>The managed program for a shell.</summary>
+    public static string ManagedInShell => Quote(Managed);
 
     /// <summary>A start with all streams redirected.</summary>
     public static ProcessStartInfo Start(IEnumerable<string> args) => new(Command[0], [.. Command[1..], .. args])
@@ -28,4 +31,7 @@ public static class TestedProgram
         RedirectStandardOutput = true,
         RedirectStandardError = true,
     };
+
+    private static string Quote(string[] command) =>
+        string.Join(' ', command.Select(word => $"'{word.Replace("'", @"'\''")}'"));
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
@@ -62,9 +61,7 @@ internal static class NodeCommand
 
     private static async Task ServeAsync(Terminal terminal, NodeSettings settings, NodeLogger log, bool stopWithInput)
     {
-        // A node needs more than this. SQLite does not say why it cannot open a file, and the node would keep trying.
-        if (FileDescriptorBudget.OfThisProcess().Limit is <= 128 and var limit)
-            throw new TooFewDescriptorsException(limit);
+        OpenFileLimit.CheckForNode();
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);

@@ -82,6 +82,7 @@ internal static class UpCommand
         {
             if (parsed.GetValue(nodes) + parsed.GetValue(spares) > Run)
                 throw new UsageException($"--nodes and --spares must add up to at most {Run}");
+            OpenFileLimit.CheckForNode();
             using var free = parsed.GetValue(port) == 0 ? new PortReservation(4 * Run + 1) : null;
             var temporary =
                 free is null || IsGiven(parsed, data) ? null : Directory.CreateTempSubdirectory("recoverkv-");

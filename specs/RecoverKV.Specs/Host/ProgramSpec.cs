@@ -50,11 +50,13 @@ public sealed class ProgramSpec : IDisposable
     }
 
     [LinuxTheory]
-    [InlineData("get k --timeout 1")]
-    [InlineData("up --no-grpc --port 9 --nodes 1")]
-    public async Task With_few_files_there_is_one_line(string command)
+    [InlineData("get k --timeout 1", true)]
+    [InlineData("up --no-grpc --port 9 --nodes 1", false)]
+    public async Task With_few_files_there_is_one_line(string command, bool isClient)
     {
-        using var shell = Shell($"cd \"$DATA\"; ulimit -n 64; exec \"$@\" {command}");
+        // The limit is enough for a client of the native program, which has no assemblies to open.
+        var program = isClient ? TestedProgram.ManagedInShell : TestedProgram.InShell;
+        using var shell = Shell($"cd \"$DATA\"; ulimit -n 64; exec {program} {command}");
         Assert.Equal(3, await CodeAsync(shell));
         var error = await shell.StandardError.ReadToEndAsync(_timeout.Token);
         Assert.StartsWith("recoverkv: ", error, StringComparison.Ordinal);

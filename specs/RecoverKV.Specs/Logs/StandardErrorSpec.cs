@@ -71,11 +71,33 @@ public sealed class StandardErrorSpec : IDisposable
     [InlineData(45, "text")]
     [InlineData(90, "text")]
     [InlineData(110, "text")]
-    [InlineData(130, "text")]
     [InlineData(110, "json")]
     public async Task The_fatal_error_is_written_when_file_descriptors_run_out(int limit, string format)
     {
         await using var node = Start($"log-format = {format}", "sh", "-c", $"ulimit -n {limit}; exec \"$@\"", "sh");
+        Assert.Contains("ulimit -n", await node.ErrorAsync(), StringComparison.Ordinal);
+        Assert.Equal(3, await node.ExitCodeAsync());
+    }
+
+    [LinuxFact]
+    public async Task A_low_soft_limit_is_raised_to_the_hard_one()
+    {
+        await using var node = Start("", "sh", "-c", "ulimit -n 1000; ulimit -Sn 100; exec \"$@\"", "sh");
+
+        await Poll.UntilAsync(() => File.ReadLines($"/proc/{node.Id}/limits").Any(
+            line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, "open", _, "1000", "1000", _]));
+        await PutAndStopAsync(node);
+    }
+
+    // It has each of its assemblies open, so they run out at another point with each limit.
+    [LinuxTheory]
+    [InlineData(45)]
+    [InlineData(90)]
+    [InlineData(130)]
+    public async Task The_managed_program_writes_it_too(int limit)
+    {
+        await using var node = Start(
+            "", "sh", "-c", $"ulimit -n {limit}; exec {TestedProgram.ManagedInShell} node --config node.conf", "sh");
         Assert.Contains("ulimit -n", await node.ErrorAsync(), StringComparison.Ordinal);
         Assert.Equal(3, await node.ExitCodeAsync());
     }
