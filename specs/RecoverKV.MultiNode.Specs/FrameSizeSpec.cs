@@ -29,6 +29,7 @@ public sealed class FrameSizeSpec : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task With_a_large_frame_values_beyond_the_default_are_stored_replaced_and_read()
     {
         await using var up = await RunningUp.StartWithSettingsAsync(

@@ -53,6 +53,7 @@ public sealed class FullStoreSpec : IDisposable
     [InlineData("quota.disk=128MiB", 3, 500_000)]
     [InlineData("quota.disk=128MiB", 100, 5_000)]
     [InlineData("quota.memory=16MiB", 3, 500_000)]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task Fast_overwrites_of_a_small_data_set_are_slowed_and_not_refused(string setting, int keys, int size)
     {
         await using var up = await RunningUp.StartWithSettingsAsync(_folder.File("data"), setting);

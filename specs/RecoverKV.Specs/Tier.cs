@@ -8,6 +8,6 @@ internal static class Tier
     /// <summary>Run by <c>.ci/run</c>.</summary>
     public const string Slow = "Slow";
 
-    /// <summary>Run by <c>.ci/full</c>.</summary>
+    /// <summary>Run by <c>.ci/full</c>. On a method, it overrides the tier of its class.</summary>
     public const string Full = "Full";
 }

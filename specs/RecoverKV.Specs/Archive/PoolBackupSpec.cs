@@ -63,6 +63,7 @@ public sealed class PoolBackupSpec : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task The_root_backs_up_spaces_in_which_it_has_no_rights()
     {
         await using var pool = await StartAsync();

@@ -60,6 +60,7 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
     }
 
     [ProgramFact(Program, Remedy)]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task A_bucket_that_refuses_is_full_or_hangs_costs_no_write_and_the_chain_resumes()
     {
         await using var proxy = await FaultyProxy.StartAsync(server);
@@ -162,6 +163,7 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
     }
 
     [ProgramFact(Program, Remedy)]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task An_endpoint_that_stores_nothing_is_named_and_gives_the_archive_no_age()
     {
         await using var proxy = await FaultyProxy.StartAsync(server);

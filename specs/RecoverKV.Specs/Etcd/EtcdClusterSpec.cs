@@ -6,14 +6,15 @@ namespace RecoverKV.Specs.Etcd;
 
 /// <summary>etcd's API on three node processes.</summary>
 [Trait(Tier.Name, Tier.Slow)]
-public sealed class EtcdClusterSpec
+[Collection(nameof(SharedEtcdCluster))]
+public sealed class EtcdClusterSpec(SharedEtcdCluster shared)
 {
     // What the STM of etcd's Go client does with the isolation ReadCommitted: it reads serializably, and its commit has
     // no condition.
     [LinuxFact]
     public async Task Increments_with_serializable_reads_at_a_follower_lose_nothing()
     {
-        await using var cluster = await EtcdCluster.StartAsync();
+        var cluster = shared.Cluster;
         using var etcd = new EtcdClient(cluster.Ports[(await cluster.SequencerAsync() + 1) % 3]);
         async Task<int> ReadAsync(bool serializable) =>
             (await etcd.RangeAsync(new() { Key = B("n"), Serializable = serializable })).Kvs is [var counter]

@@ -18,6 +18,7 @@ public sealed class KubernetesSpec
     public Task It_runs_with_its_watch_cache() => RunAsync(watchCache: true);
 
     [ProgramFact("kube-apiserver", Remedy)]
+    [Trait(Tier.Name, Tier.Full)]
     public Task It_runs_without_its_watch_cache() => RunAsync(watchCache: false);
 
     private static async Task RunAsync(bool watchCache)

@@ -6,22 +6,23 @@ using static RecoverKV.Specs.Etcd.EtcdClient;
 namespace RecoverKV.Specs.Etcd;
 
 [Trait(Tier.Name, Tier.Slow)]
-public sealed class MoveLeaderSpec
+[Collection(nameof(SharedEtcdCluster))]
+public sealed class MoveLeaderSpec(SharedEtcdCluster shared)
 {
     [LinuxFact]
     public async Task A_watch_at_a_node_without_other_calls_carries_the_new_term()
     {
-        await using var cluster = await EtcdCluster.StartAsync();
+        var cluster = shared.Cluster;
         await cluster.WaitUntilReadyAsync();
         var sequencer = await cluster.SequencerAsync();
         using var writer = new EtcdClient(cluster.Ports[sequencer]);
         using var watcher = new EtcdClient(cluster.Ports[(sequencer + 1) % 3]);
         using var watch = watcher.Stream<WatchResponse>("etcdserverpb.Watch/Watch");
-        var created = await watch.AskAsync(new WatchRequest { CreateRequest = new() { Key = B("k") } });
+        var created = await watch.AskAsync(new WatchRequest { CreateRequest = new() { Key = B("term") } });
 
         await writer.CallAsync<MoveLeaderResponse>(
             "etcdserverpb.Maintenance/MoveLeader", new MoveLeaderRequest { TargetID = created.Header.MemberId });
-        await writer.PutAsync("k");
+        await writer.PutAsync("term");
 
         Assert.True((await watch.NextAsync()).Header.RaftTerm > created.Header.RaftTerm);
     }
@@ -29,7 +30,7 @@ public sealed class MoveLeaderSpec
     [LinuxFact]
     public async Task The_sequencer_moves_to_the_named_node_and_no_call_fails()
     {
-        await using var cluster = await EtcdCluster.StartAsync();
+        var cluster = shared.Cluster;
         await cluster.WaitUntilReadyAsync();
         var clients = cluster.Ports.Select(port => new EtcdClient(port)).ToArray();
         Task MoveAsync(int at, string to) => clients[at].CallAsync<MoveLeaderResponse>(

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RecoverKV.Specs.Etcd;
 
 /// <summary>Python's etcd3 library on three node processes. The checks are in <c>python_etcd3.py</c>.</summary>
-[Trait(Tier.Name, Tier.Slow)]
+[Trait(Tier.Name, Tier.Full)]
 public sealed class PythonEtcd3Spec
 {
     [ProgramFact("/usr/lib/python3/dist-packages/etcd3/client.py", "apt-get install python3-etcd3")]

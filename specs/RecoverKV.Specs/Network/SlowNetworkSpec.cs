@@ -5,7 +5,7 @@ using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Network;
 
-[Trait(Tier.Name, Tier.Slow)]
+[Trait(Tier.Name, Tier.Full)]
 public sealed class SlowNetworkSpec
 {
     [Fact]

@@ -22,6 +22,7 @@ namespace RecoverKV.Specs.Release;
 /// <c>pool backup</c>.
 /// </para>
 /// </remarks>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class ReleasedDataSpec : IDisposable
 {
     private const long Lease = 12;

@@ -11,6 +11,7 @@ public sealed class NodeProceduresSpec
     private static readonly string[] Layout = ["a:node1,node2,node3", "b:node2,node3,node4"];
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task Disks_are_replaced_in_turn_and_a_damaged_replica_is_rebuilt()
     {
         await using var pool = await TestPool.StartAsync(3, 1, "http.enabled = on");
@@ -117,6 +118,7 @@ public sealed class NodeProceduresSpec
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task Spaces_and_an_observer_that_was_away_follow_new_addresses()
     {
         await using var pool = await TestPool.StartAsync(3, 2, n => n == "node6" ? "spare = off, observer = on" : "");
@@ -149,6 +151,7 @@ public sealed class NodeProceduresSpec
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task Limits_are_raised_an_observer_is_promoted_and_a_spare_replaces_a_dead_member()
     {
         await using var pool = await TestPool.StartAsync(

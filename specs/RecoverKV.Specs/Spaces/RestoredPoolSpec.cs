@@ -94,6 +94,7 @@ public sealed class RestoredPoolSpec : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task A_spare_that_returns_after_its_name_was_used_again_keeps_its_replica_but_does_not_serve_it()
     {
         await using var pool = await TestPool.StartAsync(1, 1);
@@ -114,6 +115,7 @@ public sealed class RestoredPoolSpec : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task After_a_rescue_at_new_addresses_the_spaces_are_adopted()
     {
         await using var pool = await TestPool.StartAsync(3, 1);

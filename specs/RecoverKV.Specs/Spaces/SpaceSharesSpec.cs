@@ -12,6 +12,7 @@ namespace RecoverKV.Specs.Spaces;
 public sealed class SpaceSharesSpec
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task A_replica_shrinks_to_a_lowered_share_and_stays_in_it_while_its_whole_quota_is_overwritten()
     {
         await using var pool = await StartAsync(1);

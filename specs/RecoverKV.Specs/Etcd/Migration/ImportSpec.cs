@@ -332,7 +332,9 @@ public sealed class ImportSpec : IDisposable
             if (_meanwhile is (var start, var action) && line.StartsWith(start, StringComparison.Ordinal))
                 Task.Run(action).GetAwaiter().GetResult();
         });
-        var code = await Task.Run(() => TestedCli.RunAsync(
+        // The action holds up the command only in this process.
+        Func<string[], Terminal, Task<int>> run = _meanwhile is null ? TestedCli.RunAsync : Cli.RunAsync;
+        var code = await Task.Run(() => run(
             ["import", "--etcd", endpoint, Target, "--nodes", "a", .. options],
             new Terminal(Stream.Null, output, error)));
         return (code, System.Text.Encoding.UTF8.GetString(output.ToArray()), error.ToString());

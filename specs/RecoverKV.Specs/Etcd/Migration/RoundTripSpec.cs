@@ -25,6 +25,7 @@ public sealed class RoundTripSpec : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
+    [Trait(Tier.Name, Tier.Full)]
     public Task History_leases_and_users_survive_both_ways_with_etcd_3_4() => RoundTripAsync(isNewer: false);
 
     [ProgramFact("etcdutl", SourceEtcd.NewerRemedy)]
@@ -110,6 +111,7 @@ public sealed class RoundTripSpec : IDisposable
     }
 
     [ProgramFact("kube-apiserver", KubernetesSpec.Remedy)]
+    [Trait(Tier.Name, Tier.Full)]
     public async Task Kubernetes_objects_keep_their_versions_from_etcd_to_RecoverKV_and_back()
     {
         using var etcd = await SourceEtcd.StartProgramAsync(SourceEtcd.Newer("etcd"));

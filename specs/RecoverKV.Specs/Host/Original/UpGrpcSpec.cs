@@ -96,6 +96,8 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         Assert.Contains("chaos-secret = ", await File.ReadAllTextAsync(config), StringComparison.Ordinal);
         if (!OperatingSystem.IsLinux()) return;
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(config));
+        // The native program is one file. `.ci/full managed` runs the rest.
+        if (TestedProgram.Native is not null) return;
         foreach (var pid in await _up.PidsAsync())
         {
             var maps = await File.ReadAllTextAsync(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/maps"));
