@@ -4,12 +4,14 @@ using RecoverKV.Host;
 namespace RecoverKV.Testing;
 
 /// <summary>Runs a command of the <see cref="TestedProgram"/>. The managed one runs in this process, because it starts
-/// slowly. So does a command whose output is an imitated terminal.</summary>
+/// slowly. So does a command whose output is an imitated terminal, or whose argument is too long for Linux.
+/// </summary>
 internal static class TestedCli
 {
     public static async Task<int> RunAsync(string[] args, Terminal terminal)
     {
-        if (TestedProgram.Native is null || terminal.OutputIsTerminal) return await Cli.RunAsync(args, terminal);
+        if (TestedProgram.Native is null || terminal.OutputIsTerminal || args.Any(arg => arg.Length >= 128 * 1024))
+            return await Cli.RunAsync(args, terminal);
         using var process = Process.Start(TestedProgram.Start(args))!;
         _ = FeedAsync(terminal.Input, process.StandardInput.BaseStream);
         var output = process.StandardOutput.BaseStream.CopyToAsync(terminal.Output);
