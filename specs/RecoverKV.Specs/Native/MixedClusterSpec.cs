@@ -22,18 +22,21 @@ public sealed class MixedClusterSpec : IAsyncLifetime
     [NativeFact]
     public async Task They_form_a_cluster_that_outlasts_quarantine_downing_and_a_damaged_directory()
     {
-        var members = SelfTestNode.Members(Nodes);
+        var members = SelfTestNode.Members(Nodes) + ", tolerated-delay = 1s";
         await Task.WhenAll(Nodes.Select(node => node.StartAsync(members)));
         await AssertWholeAsync();
         await _a.CreateSpaceAsync();
+        await using var client = await _a.ConnectAsync();
 
-        var uid = await _b.AskAsync("node", "uid");
-        await _a.AskAsync("node", "quarantine", $"akka.tcp://recoverkv@{_b.Endpoint}", uid);
-        await UntilReplacedAsync(_b, "node", uid);
-
-        uid = await _b.AskAsync("pool", "uid");
+        // Only the sequencer's node downs others, and only it is always connected to them.
+        await client.MoveSequencerAsync(_a.Name);
+        var uid = await _b.AskAsync("pool", "uid");
         await _a.AskAsync("pool", "down", $"akka.tcp://recoverkv-pool@{_b.Endpoint}");
         await UntilReplacedAsync(_b, "pool", uid);
+
+        uid = await _b.AskAsync("node", "uid");
+        await _a.AskAsync("node", "quarantine", $"akka.tcp://recoverkv@{_b.Endpoint}", uid);
+        await UntilReplacedAsync(_b, "node", uid);
 
         await _a.KillAsync();
         foreach (var file in Directory.GetFiles(_a.Data, "journal.db*"))

@@ -46,6 +46,21 @@ public sealed class ConsoleBrowser : IAsyncLifetime
     internal Task<RecoverKvClient> ConnectAsync(string user, string password) =>
         RecoverKvClient.ConnectAsync(_up!.Contact.Split(','), Client.Options with { User = user, Password = password });
 
+    /// <summary>Keeps <c>up</c> from restarting nodes meanwhile. A native node can be back before the console has
+    /// missed it.</summary>
+    internal async Task WithoutRestartsAsync(Func<Task> action)
+    {
+        await StartedProgram.SignalAsync("STOP", _up!.Process.Id);
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            await StartedProgram.SignalAsync("CONT", _up.Process.Id);
+        }
+    }
+
     /// <summary>The address of the HTTP port of a node, such as <c>node1</c>.</summary>
     internal string UrlOf(string node) => $"http://127.0.0.1:{_firstPort + (node[^1] - '1')}/";
 

@@ -66,8 +66,13 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
               window.offered ??= [...banner.querySelectorAll("a")].map(link => link.href);
             }).observe(banner, { childList: true })
             """);
-        using (var process = Process.GetProcessById(victim.ProcessId)) process.Kill();
-        await Client.PutAsync("resumed", "");
+        await browser.WithoutRestartsAsync(async () =>
+        {
+            using (var process = Process.GetProcessById(victim.ProcessId)) process.Kill();
+            await Client.PutAsync("resumed", "");
+            await Expect(page.Locator("#events")).ToContainTextAsync($"{victim.Node} left");
+            await Expect(own.Locator("#offline")).ToBeVisibleAsync();
+        });
 
         await Expect(page.Locator("#events")).ToContainTextAsync(
             new Regex($"{victim.Node} (returned as|became) ZOMBIE.*{victim.Node} left"));
