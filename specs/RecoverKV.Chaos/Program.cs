@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Chaos.Coordination;
 using RecoverKV.Chaos.CrashPoints;
@@ -229,7 +230,7 @@ internal static partial class Program
         if (ReportedErrors.Read(ReportedErrors.Files()) is [_, ..] errors)
         {
             violations = [.. violations, .. errors];
-            text = text.Replace("**no violation**", "**errors were reported**", StringComparison.Ordinal);
+            text = Regex.Replace(text, @"\| Outcome \|.*", "| Outcome | **errors were reported** |");
         }
 
         Console.WriteLine(text);
