@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # Checks the models exhaustively, then checks that each injected bug violates them. Needs spin and gcc.
-# Usage: specs/model/check.sh [leases | EPOCHS UIDS LEARNER [BUG ASSERTION]]    (default: all searches below)
+# Usage: specs/model/check.sh [leases | reads | quorums | EPOCHS UIDS LEARNER [BUG ASSERTION]]    (default: all)
 # A search that fails leaves its files, and a trace if there is one. MODEL_TIMEOUT limits each search, in seconds.
 set -euo pipefail
 work=$(mktemp -d)
 cp "$(dirname "$0")"/*.pml "$work"
-model=protocol.pml
 cd "$work"
 
 fail() {
@@ -14,14 +13,14 @@ fail() {
   exit 1
 }
 
-# Without a bug, the search must be complete and find nothing. With one, it must violate the given assertion.
-search() {
-  local bug=${4:-None} expected=${5:-} optimize=-O2 violated
-  local name="EPOCHS=$1 UIDS=$2 LEARNER=$3 BUG=$bug"
-  [ "$model" = protocol.pml ] || name="$model BUG=$bug"
-  local defines=("-DEPOCHS=$1" "-DUIDS=$2" "-DLEARNER=$3" "-DBUG=$bug")
+# The search must violate the given assertion. If none is given, it must be complete and find nothing.
+# Arguments: the model, its parameters as "NAME=VALUE ...", the bug, the assertion.
+verify() {
+  local model=$1 bug=${3:-None} expected=${4:-} optimize=-O2 violated parameter size
+  local name="$model ${2:+$2 }BUG=$bug" defines=("-DBUG=$bug")
+  for parameter in $2; do defines+=("-D$parameter"); done
   # A bug is found so soon that compiling takes longer than the search.
-  [ "$bug" = None ] || optimize=-O0
+  [ -z "$expected" ] || optimize=-O0
   spin "${defines[@]}" -a "$model"
   gcc "$optimize" -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=4000 -o pan pan.c
   timeout "${MODEL_TIMEOUT:-1200}" ./pan -n -m200000 -w22 > pan.out || fail "$name: pan failed or timed out"
@@ -35,23 +34,62 @@ search() {
     grep -q 'errors: 0$' pan.out || fail "$name: pan reports an error"
     ! grep -qiE 'not completed|too small|MEMLIM|out of memory' pan.out || fail "$name: the search is incomplete"
   fi
-  echo "ok - $name: $(awk '/states, stored/ { print $1 }' pan.out) states${expected:+, violates $expected}"
+  size=$(awk '/states, stored/ { printf "%s states", $1 } /elapsed time/ { printf " in %s s", $4 }' pan.out)
+  echo "ok - $name: $size${expected:+, violates $expected}"
+}
+
+search() {
+  verify protocol.pml "EPOCHS=$1 UIDS=$2 LEARNER=$3" "${@:4}"
 }
 
 leases() {
-  local model=leases.pml bug
-  search 0 0 0
+  local bug
+  verify leases.pml ''
   for bug in PromiseUnderLease ShortLeaseNeverEnds ShortLeaseOutlastsGrantor {Short,Long}LeaseNotAwaited; do
-    search 0 0 0 "$bug" noLease
+    verify leases.pml '' "$bug" noLease
   done
 }
 
-if [ "${1:-}" = leases ]; then
-  leases
+# A search named Reach... injects no bug. It asserts that a situation never occurs, and must be refuted.
+reads() {
+  local bug
+  verify reads.pml EPOCHS=3
+  for bug in ConfirmationBeforeRead {HigherPromise,Minority,EarlierRun,OutOfSync}Confirms WritesNotAwaited \
+    IndexOfEarlierView ReadIndexUnconfirmed; do
+    verify reads.pml EPOCHS=3 "$bug" freshRead
+  done
+  verify reads.pml EPOCHS=3 KeepAliveUnconfirmed notDeposed
+  for bug in Reach{Read,ReadIndex,KeepAlive,LaterRequest,AfterRestart,AfterDeposal,LaterView}; do
+    verify reads.pml EPOCHS=2 "$bug" unreached
+  done
+}
+
+quorums() {
+  local bug change
+  for change in Members Incarnation; do
+    verify quorums.pml "EPOCHS=4 CHANGE=$change"
+    verify quorums.pml "EPOCHS=3 CHANGE=$change" ViewNotKnownActive notDeposed
+    for bug in Reach{WithoutPreviousMajority,DeposedJointView}; do
+      verify quorums.pml "EPOCHS=3 CHANGE=$change" "$bug" unreached
+    done
+  done
+  for bug in PreviousMembersOnly {NonMember,Minority}Confirms; do
+    verify quorums.pml "EPOCHS=3 CHANGE=Members" "$bug" notDeposed
+  done
+  verify quorums.pml "EPOCHS=3 CHANGE=Incarnation" OtherIncarnationConfirms notDeposed
+  verify quorums.pml "EPOCHS=4 CHANGE=KnownIncarnation"
+  verify quorums.pml "EPOCHS=2 CHANGE=KnownIncarnation" ReachNewMemberAsks unreached
+  verify quorums.pml "EPOCHS=4 CHANGE=NoRoster" None oneHistory
+}
+
+if [[ "${1:-}" =~ ^(leases|reads|quorums)$ ]]; then
+  "$1"
 elif [ $# -gt 0 ]; then
   search "$@"
 else
   leases
+  reads
+  quorums
   search 4 2 0
   search 3 1 1
   search 4 0 1
