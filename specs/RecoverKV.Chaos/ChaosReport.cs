@@ -41,7 +41,7 @@ internal static class ChaosReport
         text.Append("|---|---|\n");
         Row("Date", result.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
         Row("Build", ResultsPage.Build);
-        Row("Outcome", result.Violations.Count == 0 ? "**no violation**" : $"**{result.Violations.Count} violations**");
+        Row("Outcome", $"**{result.Outcome}**");
         Row("Duration", string.Create(
             CultureInfo.InvariantCulture, $"{result.Took.TotalMinutes:F1} minutes, including start-up and checks"));
         Row(

@@ -25,6 +25,8 @@ internal sealed record ChaosResult
     /// <summary>Whether the search for an order came to an end.</summary>
     public required bool Decided { get; init; }
 
+    public RunOutcome Outcome => new(Violations.Count, Decided);
+
     public required ReadBackCheck ReadBacks { get; init; }
 
     public required long Compared { get; init; }

@@ -40,7 +40,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
     {
         Directory.CreateDirectory(_folder);
         var result = await RunInFolderAsync(cancellation);
-        if (result.Violations.Count == 0 && options.Folder is null) Directory.Delete(_folder, recursive: true);
+        if (result.Outcome.HasPassed && options.Folder is null) Directory.Delete(_folder, recursive: true);
         else await output.WriteLineAsync($"histories and logs are in {_folder}");
         return result;
     }

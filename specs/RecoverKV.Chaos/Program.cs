@@ -160,7 +160,7 @@ internal static partial class Program
         try
         {
             var result = await new ChaosRun(options, Console.Out).RunAsync(cancellation);
-            return Report(ChaosReport.Text(options, result), options.Results, result.Violations);
+            return Report(ChaosReport.Text(options, result), options.Results, result.Violations, result.Decided);
         }
         catch (ChaosException e)
         {
@@ -215,8 +215,8 @@ internal static partial class Program
             var run = new SpacesRun(
                 TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Steps) ?? [],
                 parsed.GetValue(Archive), Console.Out);
-            var (text, violations) = await run.RunAsync(owner, cancellation);
-            return Report(text, parsed.GetValue(Results), violations);
+            var (text, findings) = await run.RunAsync(owner, cancellation);
+            return Report(text, parsed.GetValue(Results), findings.Violations, findings.Outcome.IsDecided);
         }
         catch (ChaosException e)
         {
@@ -225,7 +225,7 @@ internal static partial class Program
     }
 
     /// <summary>Tells the results of a run, and writes them to their page.</summary>
-    private static int Report(string text, string? page, IReadOnlyList<string> violations)
+    private static int Report(string text, string? page, IReadOnlyList<string> violations, bool isDecided = true)
     {
         if (ReportedErrors.Read(ReportedErrors.Files()) is [_, ..] errors)
         {
@@ -236,7 +236,7 @@ internal static partial class Program
         Console.WriteLine(text);
         if (page is not null) ResultsPage.Write(page, text);
         foreach (var violation in violations) Console.Error.WriteLine("VIOLATION: " + violation);
-        return violations.Count == 0 ? 0 : 1;
+        return new RunOutcome(violations.Count, isDecided).ExitCode;
     }
 
     /// <summary>The kinds that an option names; null: all.</summary>
@@ -303,11 +303,9 @@ internal static partial class Program
                 Console.WriteLine($"drawn in {picture}");
             }
 
-            Console.WriteLine($"{history.Count} operations: "
-                + (wrong.Count > 0 ? "wrong"
-                    : decided ? "linearizable"
-                    : "no violation found; not every part was decided"));
-            return wrong.Count == 0 ? 0 : 1;
+            var outcome = new RunOutcome(wrong.Count, decided);
+            Console.WriteLine($"{history.Count} operations: {(outcome.HasPassed ? "linearizable" : outcome)}");
+            return outcome.ExitCode;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
         {

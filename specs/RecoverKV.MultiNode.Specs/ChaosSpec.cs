@@ -17,6 +17,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
             .RunAsync(CancellationToken.None);
         output.WriteLine(log.ToString());
         Assert.Empty(result.Violations);
+        Assert.True(result.Outcome.HasPassed, $"{result.Outcome}");
         Assert.NotEmpty(result.Faults);
         Assert.Contains(result.History, h => h.Uid != 0);
         Assert.Contains(result.History, h => h.Uid == 0 && !h.IsEtcd);

@@ -86,7 +86,7 @@ internal sealed class SpaceLoad(ChaosPool pool, Findings findings, string name, 
         findings.Report(path, wrong);
         findings.Report($"{path}, watch", [.. _watch.Wrong, .. _watch.Missing(history), .. _watch.Differences(values)]);
         findings.Count("Operations checked", history.Count);
-        findings.Count("Histories with an undecided part", decided ? 0 : 1);
+        findings.CountHistory(decided);
         findings.Count("Watch events checked", _watch.Times.Count);
         findings.Count("Watches resumed after a compaction", _watch.Compacted.Count);
     }

@@ -33,7 +33,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
         return process.ExitCode;
     }
 
-    public async Task<(string Text, List<string> Violations)> RunAsync(int networkOwner, CancellationToken cancellation)
+    public async Task<(string Text, Findings Findings)> RunAsync(int networkOwner, CancellationToken cancellation)
     {
         var folder = Directory.CreateTempSubdirectory("recoverkv-chaos-").FullName;
         await output.WriteLineAsync($"histories and logs are in {folder}, which is kept if the run fails");
@@ -50,8 +50,8 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
             _findings.Report("front", cluster.All.Select(node => node.FrontError).OfType<string>());
         }
 
-        if (_findings.Violations is []) Directory.Delete(folder, recursive: true);
-        return (Text(network.Description, clock.Elapsed), _findings.Violations);
+        if (_findings.Outcome.HasPassed) Directory.Delete(folder, recursive: true);
+        return (Text(network.Description, clock.Elapsed), _findings);
     }
 
     private async Task RunOnAsync(
@@ -91,7 +91,6 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
 
     private string Text(string network, TimeSpan duration)
     {
-        var outcome = _findings.Violations is [] ? "no violation" : $"{_findings.Violations.Count} violations";
         var steps = only is [] ? "" : $" --steps {string.Join(' ', only)}";
         return string.Create(CultureInfo.InvariantCulture, $"""
             ## Chaos, key spaces
@@ -108,7 +107,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
             | Build | {ResultsPage.Build} |
-            | Outcome | **{outcome}** |
+            | Outcome | **{_findings.Outcome}** |
             | Duration | {duration.TotalMinutes:F1} minutes |
             {_findings.Rows}
             """);
