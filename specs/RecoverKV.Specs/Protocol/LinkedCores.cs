@@ -6,7 +6,7 @@ namespace RecoverKV.Specs.Protocol;
 
 /// <summary>Several cores in simulated time, by default with links and disks that have no delay. n1 to n<c>members</c>
 /// form the cluster, and the others wait to be added.</summary>
-internal sealed class LinkedCores
+internal sealed partial class LinkedCores
 {
     private readonly CoreKit[] _kits;
     private readonly Queue<(int DueAt, long Fact)>[] _unsynced;
@@ -247,6 +247,7 @@ internal sealed class LinkedCores
                 _unsynced[node - 1].Enqueue((Time + DiskDelay(node), journal.Number));
             else if (Bob.Equals((effect as Effect.AnswerRead)?.Caller ?? (effect as Effect.AnswerWrite)?.Caller))
                 _answers.Enqueue(effect);
+            else KeepResponse(effect);
         }
 
         Sync(node);

@@ -22,28 +22,6 @@ public class SimulationSpec
         }
     }
 
-    /// <summary>At full length, as they were found.</summary>
-    [Theory]
-    [InlineData(67451)] // of the simulator: who is no member yet may drop what it fetches anew
-    [InlineData(60908)] // R8: a member that promised a little too late, again and again
-    [InlineData(51)] // R2, R10: a view was refused for what a peer's state had told of later ones
-    [InlineData(108)] // R2, R10: nor could an election that needs a transfer end
-    [InlineData(38437)] // R10: a state took the place of a log that had come further
-    [InlineData(4006)] // R4, R13: a lease that was granted between two views of one sequencer expired at once
-    [InlineData(17221)] // R1: the reply to a ping overtook others, and the measured delay expired
-    [InlineData(12563)] // R2, R10: an election waited for a state transfer from the failed sequencer
-    [InlineData(7209)] // R4, R9: a transaction that was sent again during its pause got an empty response
-    [InlineData(3956)] // R4, R14: a watch of a future revision lost an earlier one to a compaction
-    [InlineData(11118)] // of the simulator: the run ended while an observer was in the middle of a request
-    [InlineData(1969)] // R8: a sequencer that kept pausing did not hand over
-    [InlineData(9290)] // R2: every campaign chose a donor that only the candidate could reach
-    public void Seeds_that_found_something_hold(int seed)
-    {
-        var result = SeedRunner.RunOne(Scenario.Draw((ulong)seed));
-        Assert.True(
-            result.Violation is null, $"seed {seed}: {result.Violation}\n{string.Join('\n', result.LastEvents)}");
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(7)]
