@@ -17,8 +17,8 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<bool> _mutations = new("--mutations")
     {
-        Description = "Inject each bug, or only that of --bug, on its own, "
-            + $"and search for the lowest seed up to {MutationSearch.LastSeed} that finds it.",
+        Description = "Inject each common bug, or only that of --bug, on its own, "
+            + $"and search up to {MutationSearch.MaxRuns} likely seeds for one that finds it.",
     };
 
     private readonly Option<string?> _bug = new("--bug")

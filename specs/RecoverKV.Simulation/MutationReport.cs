@@ -4,34 +4,26 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>Searches for every injected bug and reports the seed that finds it: on the console, as lines of
-/// MutationSpec, and as a report for <see cref="ResultsPage"/>.</summary>
+/// <summary>Searches for the common injected bugs, or for any single one, and reports the seeds that find them: on the
+/// console, and for <see cref="ResultsPage"/>.</summary>
 internal static class MutationReport
 {
-    /// <summary>The file that keeps the seeds.</summary>
-    public const string Spec = "specs/RecoverKV.Specs/Simulation/MutationSpec.cs";
-
-    public const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
+    private const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
 
     /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
     public static bool Run(int threads, TextWriter output, Action<string>? write, InjectedBugs? only = null)
     {
         var all = new List<(InjectedBugs Mistake, FoundMistake? Found)>();
-        foreach (var mistake in MutationSearch.All.Where(bug => only is null || bug == only))
+        foreach (var mistake in only is { } bug ? [bug] : MutationSearch.Common)
         {
             var found = MutationSearch.Find(mistake, threads);
             all.Add((mistake, found));
             output.WriteLine(Line(mistake, found));
         }
 
-        output.WriteLine($"\nfor the table of {Spec}:\n");
-        foreach (var found in all.Select(m => m.Found).OfType<FoundMistake>()) output.WriteLine(SpecLine(found));
         write?.Invoke(Text(all, threads));
         return all.All(m => m.Found is { WithoutIt: null });
     }
-
-    internal static string SpecLine(FoundMistake found) =>
-        $"        {{ nameof(InjectedBugs.{found.Mistake}), {found.Seed}, \"{found.Property}\" }},";
 
     internal static string Text(IReadOnlyList<(InjectedBugs Mistake, FoundMistake? Found)> all, int threads)
     {
@@ -57,15 +49,15 @@ internal static class MutationReport
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
             | Build | {ResultsPage.Build} |
             | Simulator build id | `{BuildId.Value}` |
-            | Seeds | 1 to {MutationSearch.LastSeed:N0}, on {threads} threads |
+            | Runs | Up to {MutationSearch.MaxRuns} for each common bug, on {threads} threads |
             | Outcome | **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found** |
             {ResultsPage.Titled("The seed that finds each bug", table.ToString())}
             """);
     }
 
     private static string Line(InjectedBugs mistake, FoundMistake? found) => found is null
-        ? $"{mistake,-24} NOT FOUND in seeds 1 to {MutationSearch.LastSeed}"
-        : $"{mistake,-24} seed {found.Seed,4}  {Seconds(found),8}  {What(found)}";
+        ? $"{mistake,-24} NOT FOUND in {MutationSearch.MaxRuns} runs"
+        : $"{mistake,-24} seed {found.Seed,4}  run {found.Runs,3}  {Seconds(found),8}  {What(found)}";
 
     private static string What(FoundMistake found) => found.WithoutIt is { } violation
         ? $"NO PROOF: also fails without the bug: {violation.Property}"

@@ -6,39 +6,91 @@ namespace RecoverKV.Simulation;
 /// <summary>A known mistake that was found.</summary>
 /// <param name="Mistake">The mistake.</param>
 /// <param name="Seed">The lowest seed that meets it.</param>
+/// <param name="Runs">How many likely seeds there are up to that one.</param>
 /// <param name="Property">The property that it breaks there.</param>
 /// <param name="WithoutIt">What is wrong with the same seed without the mistake: null, or the proof is none.</param>
 /// <param name="Elapsed">How long the search took.</param>
 internal sealed record FoundMistake(
-    InjectedBugs Mistake, int Seed, string Property, ViolationException? WithoutIt, TimeSpan Elapsed);
+    InjectedBugs Mistake, int Seed, int Runs, string Property, ViolationException? WithoutIt, TimeSpan Elapsed);
 
-/// <summary>Puts each known mistake back, alone, and looks for the lowest seed that meets it. For a rare one, it
-/// runs only the seeds in which that is likely.</summary>
+/// <summary>Injects one bug, and looks for the lowest seed that finds it. It runs only the seeds in which that is
+/// likely.</summary>
 internal static class MutationSearch
 {
-    /// <summary>A mistake that no seed up to this one meets is not found.</summary>
-    public const int LastSeed = 5000;
+    /// <summary>The search gives up after this many runs. A bug that shows in one run of 25 escapes them with a
+    /// probability of one in 700 million.</summary>
+    public const int MaxRuns = 500;
+
+    // Ends the search if no scenario is likely any more.
+    private const int LastSeed = 100_000;
 
     /// <summary>The bugs that only cost time within the bounds of the properties. Specs in simulated time find
     /// them.</summary>
     public static IReadOnlyList<InjectedBugs> OfTiming { get; } =
         [InjectedBugs.HoldUpIgnored, InjectedBugs.TurnsIgnored, InjectedBugs.OwnPauseIsSilence];
 
-    public static IReadOnlyList<InjectedBugs> All { get; } =
-        [.. Enum.GetValues<InjectedBugs>().Where(m => m != InjectedBugs.None).Except(OfTiming)];
+    /// <summary>The bugs that a search finds within about 25 runs. Each rarer one has a script in the specs.</summary>
+    public static IReadOnlyList<InjectedBugs> Common { get; } =
+    [
+        InjectedBugs.NoLeaseCheck,
+        InjectedBugs.AcknowledgeBeforeDurable,
+        InjectedBugs.PendingReadsServed,
+        InjectedBugs.OrphansKept,
+        InjectedBugs.ShrinkWithoutMajority,
+        InjectedBugs.NoWaitForLease,
+        InjectedBugs.SessionsNotReplicated,
+        InjectedBugs.HealBeyondCommitted,
+        InjectedBugs.AnyClusterTrusted,
+        InjectedBugs.LossIgnored,
+        InjectedBugs.CaptureMovesOn,
+        InjectedBugs.SessionOrderLost,
+        InjectedBugs.CompactedTooFar,
+        InjectedBugs.TransferWithoutTail,
+        InjectedBugs.QuotaIgnored,
+        InjectedBugs.KeepAliveWithoutLease,
+        InjectedBugs.KeysOutliveLease,
+        InjectedBugs.EndedLeasesKept,
+        InjectedBugs.CompactedOutOfOrder,
+        InjectedBugs.PagesMoveOn,
+        InjectedBugs.RetryReadsAnew,
+        InjectedBugs.WatchWithoutWait,
+        InjectedBugs.WatchBeginsLate,
+        InjectedBugs.EndedWatchBegins,
+        InjectedBugs.TakesSomeChanges,
+        InjectedBugs.TornRevision,
+        InjectedBugs.ProgressOfLate,
+        InjectedBugs.WatchesLeftBehind,
+        InjectedBugs.PartialDeleteVisible,
+        InjectedBugs.LeaseAgesIgnored,
+        InjectedBugs.OneMajorityOnly,
+        InjectedBugs.LearnerVotes,
+        InjectedBugs.OldViewReplayed,
+        InjectedBugs.WatchOutlivesPermission,
+        InjectedBugs.SessionOwnerIgnored,
+        InjectedBugs.RetryNotChecked,
+        InjectedBugs.RevocationNotAwaited,
+        InjectedBugs.ReadIndexNotAwaited,
+        InjectedBugs.ForwardedTwice,
+        InjectedBugs.ForwardedNotAwaited,
+        InjectedBugs.ForwardedAsOther,
+        InjectedBugs.LongLeaseNotAwaited,
+        InjectedBugs.CampaignTimeFixed,
+        InjectedBugs.LeaseTimeFixed,
+    ];
 
     /// <returns>Null if no seed meets it.</returns>
     public static FoundMistake? Find(InjectedBugs mistake, int threads)
     {
         var watch = Stopwatch.StartNew();
-        var lowest = Lowest(
-            LastSeed, threads, seed => IsLikely(mistake, Scenario.Draw((ulong)seed)) ? Run(seed, mistake) : null);
-        return lowest is var (seed, violation)
-            ? new FoundMistake(mistake, seed, violation.Property, Run(seed, InjectedBugs.None), watch.Elapsed)
-            : null;
+        var seeds = Enumerable.Range(1, LastSeed).Where(seed => IsLikely(mistake, Scenario.Draw((ulong)seed)))
+            .Take(MaxRuns).ToArray();
+        if (Lowest(seeds.Length, threads, run => Run(seeds[run - 1], mistake)) is not var (runs, violation))
+            return null;
+        var found = seeds[runs - 1];
+        return new FoundMistake(mistake, found, runs, violation.Property, Run(found, InjectedBugs.None), watch.Elapsed);
     }
 
-    public static ViolationException? Run(int seed, InjectedBugs mistake) =>
+    private static ViolationException? Run(int seed, InjectedBugs mistake) =>
         SeedRunner.RunOne(Scenario.Draw((ulong)seed), mistake).Violation;
 
     /// <summary>The lowest seed of a run that finds something, whichever thread is the first to find one: seeds are
@@ -76,22 +128,22 @@ internal static class MutationSearch
 
     private static bool IsLikely(InjectedBugs bug, Scenario run) => bug switch
     {
-        InjectedBugs.RetryNotChecked or InjectedBugs.WatchOutlivesPermission => run.HasUsers,
-        InjectedBugs.LearnerVotes or InjectedBugs.RemovedLeaseIgnored or InjectedBugs.HistoryTrimmedTooFar =>
-            run.ChangesMembers,
-        InjectedBugs.AmnesiaTrusted => IsFrequent(Faults.LostTail, run),
-        InjectedBugs.OlderRunBelieved => IsFrequent(Faults.OldWords, run),
-        InjectedBugs.NoWaitAfterSequencerEnded => IsFrequent(Faults.SequencerCrash, run),
+        InjectedBugs.RetryNotChecked or InjectedBugs.WatchOutlivesPermission or InjectedBugs.SessionOwnerIgnored
+            or InjectedBugs.RevocationNotAwaited => run.HasUsers,
+        InjectedBugs.ForwardedTwice or InjectedBugs.ForwardedNotAwaited => run.HasFronts,
+        InjectedBugs.ForwardedAsOther => run.HasFronts && run.HasUsers,
+        InjectedBugs.LearnerVotes or InjectedBugs.OneMajorityOnly or InjectedBugs.OldViewReplayed => run.ChangesMembers,
+        InjectedBugs.AnyClusterTrusted => IsFrequent(Faults.OtherFolder, run),
+        InjectedBugs.LossIgnored => IsFrequent(Faults.LostTail, run),
+        InjectedBugs.SessionOrderLost =>
+            run.Options.Sessions.Sessions < run.Clients && run.MeanBetweenCheckpoints > TimeSpan.Zero,
+        InjectedBugs.QuotaIgnored => run.Options.MemoryQuota < long.MaxValue,
+        InjectedBugs.PartialDeleteVisible => run.Options.DeletesPerStep < run.Keys,
+        InjectedBugs.LeaseAgesIgnored or InjectedBugs.EndedLeasesKept => run.Coordination.Leases,
         InjectedBugs.KeepAliveWithoutLease => run.Coordination.Leases
             && IsFrequent(Faults.Succession | Faults.Partition | Faults.Pause | Faults.MailboxStall, run),
         InjectedBugs.CampaignTimeFixed => run.LastingDelays.Sync > run.Options.Lease,
         InjectedBugs.LeaseTimeFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
-        InjectedBugs.ShortLeaseOutlastsGrantor => run.Options.ShortLease >= run.Options.Lease,
-        InjectedBugs.RestCountsAsLease or InjectedBugs.RestNeverEnds => run.Options.RestInterval > TimeSpan.Zero,
-        InjectedBugs.CheckpointBeforeJournal => run.MeanBetweenCheckpoints.TotalMilliseconds is > 0 and <= 500
-            && (run.MaxDiskDelay.TotalMilliseconds > 5 || run.Faults.HasFlag(Faults.DiskStall))
-            && IsFrequent(Faults.Crash | Faults.CrashMany | Faults.FailedWrite, run),
-        InjectedBugs.InSyncCandidatesOnly => run.HasLastingFaults,
         _ => true,
     };
 
