@@ -74,11 +74,14 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
 
     private void ForgetSilentSince(TimeSpan since) => Forget(c => c.UsedAt < since);
 
-    // Who watches, or waits for that as for a read, is known by it.
+    // A client that holds anything stays. As a new caller it would lose its watches and get a second share.
     private void Forget(Func<Caller, bool> isOld)
     {
         foreach (var (client, caller) in _callers)
-            if (caller.Share is { Watches: 0, Reads: 0, Lookups: 0 } && isOld(caller)) _callers.Remove(client);
+        {
+            if (caller.Share is { Watches: 0, Reads: 0, Writes: 0, Lookups: 0 } && isOld(caller))
+                _callers.Remove(client);
+        }
     }
 
     /// <summary>A connection has ended. Returns its callers, of which a forwarder has one for each principal.</summary>

@@ -20,6 +20,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     // R13: the node's own requests go first, because keep-alives and the expiry of leases wait for them.
     private readonly Queue<WriteRequest> _own = new();
     private long _openBytes;
+    private long _largeBytes;
     private long _arrivals;
 
     // R16: with the principal, so that a guessed session and number cannot take over another user's response.
@@ -47,9 +48,10 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>Whether this write of a client does not fit, by the overall bounds or by its share of them.</summary>
     public bool IsFull(Share share, WriteRequest request)
     {
-        var maxBytes = _options.WaitingBytes * (request.Encoded.Length <= _options.SmallWriteBytes ? 2 : 1);
+        var maxBytes = _options.WaitingBytes * (IsLarge(request) ? 1 : 2);
+        // Small writes do not count against the limit of large ones, because one client's share of them exceeds it.
         return _open.Count >= 2 * _options.WaitingRequests || _openBytes > 2 * maxBytes
-            || Count >= _options.WaitingRequests || Bytes > maxBytes
+            || Count >= _options.WaitingRequests || Bytes > 2 * _options.WaitingBytes || _largeBytes > maxBytes
             || share.Writes >= Share.Of(_options.WaitingRequests) || share.WriteBytes > Share.Of(maxBytes);
     }
 
@@ -73,7 +75,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     public void Enqueue(WriteRequest request)
     {
         (request.Session == OwnRequests.Session ? _own : _queued).Enqueue(request);
-        Bytes += request.Encoded.Length;
+        CountQueued(request, 1);
     }
 
     /// <summary>The next queued request.</summary>
@@ -83,7 +85,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     public bool TryDequeue([MaybeNullWhen(false)] out WriteRequest request)
     {
         if (!First.TryDequeue(out request)) return false;
-        Bytes -= request.Encoded.Length;
+        CountQueued(request, -1);
         return true;
     }
 
@@ -96,10 +98,10 @@ internal sealed class WriteQueue(ProtocolContext context)
             && (requests.Count == 0 || bytes + next.Encoded.Length <= _options.BatchBytes))
         {
             requests.Add(First.Dequeue());
+            CountQueued(next, -1);
             bytes += next.Encoded.Length;
         }
 
-        Bytes -= bytes;
         return (requests, bytes);
     }
 
@@ -111,7 +113,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     {
         _own.Clear();
         _queued.Clear();
-        Bytes = 0;
+        Bytes = _largeBytes = 0;
         for (var i = 0; i < inherited.Length; i++) Open(null, inherited[i], space[i]);
         var logged = inherited.Select(WriteId.Of).ToHashSet();
         foreach (var write in _open.Values.OrderBy(write => write.Arrival))
@@ -139,6 +141,14 @@ internal sealed class WriteQueue(ProtocolContext context)
     public void RefuseAll(WriteStatus status)
     {
         foreach (var write in _open.Values) Refuse(write.Request, status);
+    }
+
+    private bool IsLarge(WriteRequest request) => request.Encoded.Length > _options.SmallWriteBytes;
+
+    private void CountQueued(WriteRequest request, int sign)
+    {
+        Bytes += sign * request.Encoded.Length;
+        if (IsLarge(request)) _largeBytes += sign * request.Encoded.Length;
     }
 
     private ICaller? Close(WriteId id)

@@ -83,6 +83,23 @@ public sealed class QuotaSpec
     }
 
     [Fact]
+    public void The_small_writes_of_one_client_do_not_keep_out_the_large_ones_of_others()
+    {
+        var size = R(2).Encoded.Length;
+        var large = WriteRequestCodec.Create(1, 99, 0, [new WriteOperation(OperationKind.Put, new("k"), new byte[99])]);
+        var kit = Sequencer(log: 1, options: o => o with
+        {
+            BatchRequests = 1,
+            BatchesInFlight = 1,
+            WaitingBytes = 8 * size,
+            SmallWriteBytes = 2 * size,
+        });
+        Assert.Contains(kit.Submit(new Caller("greedy"), Rs(2, 20)), e => e is Effect.AnswerWrite);
+
+        kit.Submit(new Caller("other"), large).Nothing();
+    }
+
+    [Fact]
     public void A_retry_of_what_was_taken_gets_its_answer()
     {
         var kit = Sequencer(log: 1);

@@ -39,6 +39,15 @@ public sealed class CallersSpec
     }
 
     [Fact]
+    public void A_silent_client_whose_writes_wait_gets_no_second_share()
+    {
+        var (client, callers) = (new Client(), new Callers(MessageBytes));
+        callers.Of(client, TimeSpan.Zero).Share.Writes = 1;
+        callers.Tick(TimeSpan.FromHours(1));
+        Assert.Equal(1, callers.Of(client, TimeSpan.FromHours(1)).Share.Writes);
+    }
+
+    [Fact]
     public void What_does_not_fit_a_message_is_left_out_and_that_is_said()
     {
         var (client, callers) = (new Client(), new Callers(MessageBytes));
