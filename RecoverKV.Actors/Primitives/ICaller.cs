@@ -33,6 +33,11 @@ public sealed class Share
 
     internal long ReadBytes { get; set; }
 
+    internal long WatchBytes { get; set; }
+
+    /// <summary>How many of its watches cover neither one key nor a prefix.</summary>
+    internal int RangeWatches { get; set; }
+
     internal int Watches { get; set; }
 
     internal static long Of(long room) => room - room / 4;

@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server.Web;
@@ -11,6 +13,8 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>The size up to which a response needs no memory beyond that of its call.</summary>
     public const int Small = 16 * 1024;
 
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, ClientShare> _clients = [];
     private int _calls;
 
     /// <summary>Requests that are arriving or being handled.</summary>
@@ -41,13 +45,34 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>Whether a client that does not read holds up others.</summary>
     public bool IsContended => Responses.Waiting > 0 || Events.Taken >= Events.MaxBytes;
 
-    /// <summary>Counts a call, and returns whether it is within the limit. <see cref="EndCall"/> follows in either
-    /// case.</summary>
-    /// <param name="isUrgent">Whether it may exceed the limit by a quarter.</param>
-    public bool BeginCall(bool isUrgent) =>
-        Interlocked.Increment(ref _calls) <= memory.Calls + (isUrgent ? memory.Calls / 4 : 0);
+    // Its further calls are being refused. They do not count, or a burst of them would get other clients refused too.
+    private long MaxCallsOfClient { get; } = Share.Of(memory.Calls) + memory.Calls / 8;
 
-    public void EndCall() => Interlocked.Decrement(ref _calls);
+    /// <summary>Counts a call, and returns whether it is within the limit and its client's share.
+    /// <see cref="EndCall"/> follows in either case.</summary>
+    /// <param name="connection">The id of the client's connection.</param>
+    /// <param name="isUrgent">Whether it may exceed the limit by a quarter, and the share by half as many.</param>
+    /// <param name="client">What that connection holds.</param>
+    public bool BeginCall(string connection, bool isUrgent, out ClientShare client)
+    {
+        var (limit, extra) = (memory.Calls, isUrgent ? memory.Calls / 4 : 0);
+        lock (_gate)
+        {
+            client = CollectionsMarshal.GetValueRefOrAddDefault(_clients, connection, out _)
+                ??= new ClientShare(connection, memory);
+            if (++client.Calls <= MaxCallsOfClient) _calls++;
+            return _calls <= limit + extra && client.Calls <= Share.Of(limit) + extra / 2;
+        }
+    }
+
+    public void EndCall(ClientShare client)
+    {
+        lock (_gate)
+        {
+            if (client.Calls-- <= MaxCallsOfClient) _calls--;
+            if (client.Calls == 0) _clients.Remove(client.Connection);
+        }
+    }
 
     /// <summary>Sets the flow control of a port. Requests that wait for memory must not use up the window of their
     /// connection, which Kestrel only renews when half of it has been read.</summary>
@@ -62,15 +87,41 @@ internal sealed class CallBudget(MemoryBudget memory)
     public async ValueTask<bool> ReserveRequestAsync(Reservation request, long bytes, CancellationToken cancellation)
     {
         if (Requests.Waiting == 0 && request.TryGrowTo(bytes)) return true;
-        var unread = Math.Min(bytes, memory.Window);
-        if (!Backlog.TryTake(unread, bytes <= ByteBudget.Small ? Backlog.MaxBytes : Backlog.MaxLarge)) return false;
+        if (!TryQueue(Backlog, bytes)) return false;
         try
         {
             return await request.WaitForAsync(bytes, Timeout, cancellation);
         }
         finally
         {
-            Backlog.Return(unread);
+            Backlog.Return(Unread(bytes));
         }
     }
+
+    /// <summary>The same within a client's share. The request first waits for its part of the share, so that it does
+    /// not stand in the queue ahead of other clients.</summary>
+    public async ValueTask<bool> ReserveRequestAsync(
+        Reservation request, ClientShare client, long bytes, CancellationToken cancellation)
+    {
+        var part = request.OfShare ??= new Reservation(client.Requests);
+        if (client.Requests.Waiting + Requests.Waiting == 0 && part.TryGrowTo(bytes) && request.TryGrowTo(bytes))
+            return true;
+        if (!TryQueue(client.Backlog, bytes)) return false;
+        var (isQueued, since) = (TryQueue(Backlog, bytes), TimeProvider.System.GetTimestamp());
+        try
+        {
+            if (!isQueued || !await part.WaitForAsync(bytes, Timeout, cancellation)) return false;
+            var left = Timeout - TimeProvider.System.GetElapsedTime(since);
+            return left > TimeSpan.Zero && await request.WaitForAsync(bytes, left, cancellation);
+        }
+        finally
+        {
+            client.Backlog.Return(Unread(bytes));
+            if (isQueued) Backlog.Return(Unread(bytes));
+        }
+    }
+
+    private long Unread(long bytes) => Math.Min(bytes, memory.Window);
+
+    private bool TryQueue(ByteBudget backlog, long bytes) => backlog.TryTake(Unread(bytes), backlog.CeilingFor(bytes));
 }

@@ -11,6 +11,9 @@ internal sealed class Reservation(ByteBudget budget) : IDisposable
 
     private long _taken;
 
+    /// <summary>The same bytes in the share of the holder's client, which are given back with these.</summary>
+    public Reservation? OfShare { get; set; }
+
     /// <summary>Reserves at least this many bytes in total. Returns false if they are not available.</summary>
     public bool TryGrowTo(long bytes) => TryGrowTo(bytes, budget.CeilingFor(bytes - Free));
 
@@ -28,7 +31,7 @@ internal sealed class Reservation(ByteBudget budget) : IDisposable
     /// <returns>False if the time has run out.</returns>
     public async ValueTask<bool> WaitForAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)
     {
-        ShrinkTo(0);
+        Keep(0);
         var wanted = Math.Min(bytes - Free, budget.MaxLarge);
         if (wanted <= 0) return true;
         if (!await budget.TakeAsync(wanted, timeout, cancellation)) return false;
@@ -39,12 +42,18 @@ internal sealed class Reservation(ByteBudget budget) : IDisposable
     /// <summary>Keeps at most this many bytes.</summary>
     public void ShrinkTo(long bytes)
     {
+        Keep(bytes);
+        OfShare?.ShrinkTo(bytes);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => ShrinkTo(0);
+
+    private void Keep(long bytes)
+    {
         var less = _taken - Math.Max(0, bytes - Free);
         if (less <= 0) return;
         budget.Return(less);
         _taken -= less;
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => ShrinkTo(0);
 }

@@ -30,6 +30,9 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// <summary>The HTTP exchange.</summary>
     public HttpContext Http { get; } = http;
 
+    /// <summary>What its connection holds; null until it runs.</summary>
+    public ClientShare? Share { get; private set; }
+
     /// <summary>The error for a response to a request that may have changed something, and so has not failed.</summary>
     public static RpcException ResponseLost =>
         Error(StatusCode.Unknown, "the request was executed, but this node has no memory for its response now");
@@ -47,12 +50,14 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     public async Task<Status> RunAsync(Func<RpcCall, Task> serve)
     {
         using var request = _request;
+        var isAdmitted = budget.BeginCall(Http.Connection.Id ?? "", IsUrgent, out var share);
+        Share = share;
         // The call counts until its response has been sent, which may be after this method has returned.
-        Http.Response.OnCompleted(EndCall, budget);
+        Http.Response.OnCompleted(static call => ((RpcCall)call).Completed(), this);
         var status = Status.DefaultSuccess;
         try
         {
-            if (!budget.BeginCall(IsUrgent)) throw noMemory(null);
+            if (!isAdmitted) throw noMemory(null);
             await serve(this);
         }
         catch (RpcException e)
@@ -85,8 +90,10 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
                 if (!isReserved && MemoryFor(rest) is > Reservation.Free and var memory)
                 {
                     body.AdvanceTo(rest.Start);
-                    if (!await budget.ReserveRequestAsync(_request, memory, cancellation)) throw noMemory(null);
-                    isReserved = true;
+                    isReserved = await (Share is null
+                        ? budget.ReserveRequestAsync(_request, memory, cancellation)
+                        : budget.ReserveRequestAsync(_request, Share, memory, cancellation));
+                    if (!isReserved) throw noMemory(null);
                     continue;
                 }
 
@@ -215,9 +222,9 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         await flush;
     }
 
-    private static Task EndCall(object budget)
+    private Task Completed()
     {
-        ((CallBudget)budget).EndCall();
+        budget.EndCall(Share!);
         return Task.CompletedTask;
     }
 }

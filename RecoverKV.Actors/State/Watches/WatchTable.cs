@@ -54,7 +54,10 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>
     /// The limit on watches of ranges other than a key or a prefix, because each write checks them all.
     /// </summary>
-    public const int MaxRanges = 4096;
+    public const int MaxRanges = 5120;
+
+    /// <summary>One client's share of <see cref="MaxRanges"/>.</summary>
+    public const int MaxRangesOfClient = 4096;
 
     // The memory used by a watch, without the bounds of its range.
     private const int BytesOfWatch = 640;
@@ -111,6 +114,19 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
 
     private History History => state.Keys.History;
 
+    /// <summary>Whether a client's share has no space for a watch, given the memory limit of all watches.</summary>
+    public static bool IsUsedUp(Share share, KeyRange range, long memory) =>
+        share.Watches >= Share.Of(MaxWatches) || share.WatchBytes >= Share.Of(memory)
+        || share.RangeWatches >= MaxRangesOfClient && WatchIndex.IsSlow(range);
+
+    /// <summary>Adds a watch to a client's share, or removes it if the sign is -1.</summary>
+    public static void Charge(Share share, KeyRange range, int overhead, int sign)
+    {
+        share.Watches += sign;
+        share.WatchBytes += sign * (overhead + range.Bytes);
+        if (WatchIndex.IsSlow(range)) share.RangeWatches += sign;
+    }
+
     /// <summary>Starts a watch, or sends the client a refusal.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
@@ -128,7 +144,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             return;
         }
 
-        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches) || _bytes >= MaxBytes
+        if (Count >= MaxWatches || _bytes >= MaxBytes || IsUsedUp(caller.Share, request.Range, MaxBytes)
             || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
         {
             notify(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
@@ -139,7 +155,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var watch = new Watch(caller, request with { Range = request.Range.Detach() }) { From = from };
         if (!_watches.TryGetValue(caller, out var own)) _watches.Add(caller, own = []);
         own.Add(watch.Id, watch);
-        caller.Share.Watches++;
+        Charge(caller.Share, watch.Range, BytesOfWatch, 1);
         _bytes += BytesOfWatch + watch.Range.Bytes;
         notify(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
@@ -153,7 +169,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     {
         if (!_watches.TryGetValue(caller, out var own) || !own.Remove(id, out var watch)) return;
         if (own.Count == 0) _watches.Remove(caller);
-        caller.Share.Watches--;
+        Charge(caller.Share, watch.Range, BytesOfWatch, -1);
         _bytes -= BytesOfWatch + watch.Range.Bytes;
         if (watch.IsLate) _allLate.Remove(watch);
         (watch.IsLate ? _late : _present).Remove(watch);

@@ -5,6 +5,7 @@ using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -22,6 +23,9 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
 
     private volatile Principal? _principal = known;
+
+    /// <summary>What its connection holds; null for the node itself.</summary>
+    public ClientShare? Share { get; init; }
 
     /// <summary>Where it is.</summary>
     public Origin Origin => credentials.Origin;
@@ -71,13 +75,25 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     {
         var isChecked = backend.IsAuthEnabled;
         if (isChecked) await RequireAsync(Requirement.User, "show a lease", cancellation);
-        var leases = await (isChecked ? backend.Itself : this).LeasesAsync(LeaseQuestion.Show, id, cancellation);
+        var asker = isChecked ? new Caller(backend, default, Principal.Node) { Share = Share } : this;
+        var leases = await asker.LeasesAsync(LeaseQuestion.Show, id, cancellation);
         return leases is [var lease] ? lease with { Keys = [], MoreKeys = false } : null;
     }
 
     /// <summary>Renews, shows or lists leases, and returns those that exist.</summary>
-    public ValueTask<LeaseState[]> LeasesAsync(LeaseQuestion question, long id, CancellationToken cancellation) =>
-        RunAsync((backend, principal, id, end) => backend.AskAsync(principal, question, id, end), id, cancellation);
+    public async ValueTask<LeaseState[]> LeasesAsync(LeaseQuestion question, long id, CancellationToken cancellation)
+    {
+        if (Share is not null) await Share.LeaseRequests.WaitAsync(cancellation);
+        try
+        {
+            return await RunAsync(
+                (backend, principal, id, end) => backend.AskAsync(principal, question, id, end), id, cancellation);
+        }
+        finally
+        {
+            Share?.LeaseRequests.Release();
+        }
+    }
 
     /// <summary>Reads users or roles.</summary>
     public ValueTask<AccessReply> AskAsync(AccessQuestion question, string name, CancellationToken cancellation) =>

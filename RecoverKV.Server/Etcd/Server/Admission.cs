@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -47,10 +48,13 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
 
     /// <summary>The caller of a method, unless its rule refuses that caller.</summary>
     public async ValueTask<Caller> AuthorizeAsync(
-        HttpContext http, string method, AccessRule rule, CancellationToken cancellation)
+        RpcCall call, string method, AccessRule rule, CancellationToken cancellation)
     {
-        var credentials = new CallerCredentials(http);
-        var caller = new Caller(backend, credentials, rule == AccessRule.Open ? Principal.Anonymous : null);
+        var credentials = new CallerCredentials(call.Http);
+        var caller = new Caller(backend, credentials, rule == AccessRule.Open ? Principal.Anonymous : null)
+        {
+            Share = call.Share,
+        };
         var requirement = rule switch
         {
             AccessRule.Open or AccessRule.Requests => Requirement.Nothing,

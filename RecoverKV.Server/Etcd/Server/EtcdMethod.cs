@@ -33,7 +33,7 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
             var aborted = call.Http.RequestAborted;
             var request = await call.ReadOneAsync<TRequest>();
             admission.CheckStanding(call.Http, request);
-            var caller = await admission.AuthorizeAsync(call.Http, name, rule, aborted);
+            var caller = await admission.AuthorizeAsync(call, name, rule, aborted);
             await call.RespondAsync(await serve(caller, request, aborted));
         });
 
@@ -47,7 +47,7 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
             var aborted = call.Http.RequestAborted;
             var request = await call.ReadOneAsync<TRequest>();
             admission.CheckStanding(call.Http, request);
-            await serve(await admission.AuthorizeAsync(call.Http, name, rule, aborted), request, call, aborted);
+            await serve(await admission.AuthorizeAsync(call, name, rule, aborted), request, call, aborted);
         });
 
     /// <summary>A method with a stream of responses.</summary>
@@ -57,7 +57,7 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
         where TRequest : class, IMessage<TRequest>, new() =>
         new(name, paths, rule, call => admission.RunStreamAsync(call.Http, async end =>
         {
-            var caller = await admission.AuthorizeAsync(call.Http, name, rule, end);
+            var caller = await admission.AuthorizeAsync(call, name, rule, end);
             await call.BeginStreamAsync();
             await serve(caller, call.ReadAllAsync<TRequest>(end), call, end);
         }))

@@ -23,7 +23,6 @@ internal sealed class WatchSession(
 {
     private const long NoWatch = -1;
     private const long MaxQueuedBytes = 1024 * 1024;
-    private const int MaxWatches = 48 * 1024;
     private const int BytesPerWatch = 768;
     private const long NotifyMilliseconds = 5000;
 
@@ -92,6 +91,7 @@ internal sealed class WatchSession(
     public void Dispose()
     {
         _requestHandled.Dispose();
+        foreach (var watch in _watches.Values) caller.Share?.RemoveWatch(watch.Range, BytesPerWatch);
         _memory.Dispose();
         _partial.Dispose();
         lock (_gate)
@@ -208,11 +208,12 @@ internal sealed class WatchSession(
             : range.IsEmpty ? "mvcc: watcher range is empty"
             : request.WatchId != 0 && _watches.ContainsKey(request.WatchId)
                 ? "mvcc: duplicate watch ID provided on the WatchStream"
-            : _watches.Count >= MaxWatches ? $"a stream must not have more than {MaxWatches} watches"
             : !_memory.TryGrowTo(_watchBytes + BytesPerWatch + range.Bytes) ? EtcdErrors.TooManyRequests.Status.Detail
+            : caller.Share?.TryAddWatch(range, BytesPerWatch) is false ? EtcdErrors.TooManyRequests.Status.Detail
             : null;
         if (refusal is not null)
         {
+            _memory.ShrinkTo(_watchBytes);
             await SendAsync(new() { WatchId = NoWatch, Created = true, Canceled = true, CancelReason = refusal });
             return;
         }
@@ -265,6 +266,7 @@ internal sealed class WatchSession(
     private Task CancelAsync(EtcdWatch watch, long compactRevision, string reason = "")
     {
         _watches.Remove(watch.Id);
+        caller.Share?.RemoveWatch(watch.Range, BytesPerWatch);
         CountPartial(-watch.PartialChanges);
         _memory.ShrinkTo(_watchBytes -= BytesPerWatch + watch.Range.Bytes);
         _byNativeId.Remove(watch.NativeId);

@@ -17,12 +17,14 @@ internal static class ForwardedCall
     // Parsing a certificate takes longer than a call.
     private static readonly ConcurrentDictionary<string, X509Certificate2> Certificates = [];
 
-    /// <summary>The space, the API, the client's address, the scheme, and the client's verified certificate.</summary>
+    /// <summary>The space, the API, the client's address, the scheme, the client's verified certificate, and the id of
+    /// its connection.</summary>
     public static string Describe(Guid space, SpaceApi api, HttpContext http)
     {
         var tls = http.Features.Get<ITlsConnectionFeature>();
         var certificate = tls?.ClientCertificate is { } shown ? Convert.ToBase64String(shown.RawDataMemory.Span) : "-";
-        return $"{space:N} {api} {http.Connection.RemoteIpAddress} {(tls is null ? "http" : "https")} {certificate}";
+        return $"{space:N} {api} {http.Connection.RemoteIpAddress} {(tls is null ? "http" : "https")} {certificate}"
+            + $" {http.Connection.Id}";
     }
 
     /// <summary>The same for an anonymous call that the node itself makes to etcd's API.</summary>
@@ -33,6 +35,8 @@ internal static class ForwardedCall
     {
         var fields = http.Request.Headers[Header].ToString().Split(' ');
         (http.Connection.RemoteIpAddress, http.Request.Scheme) = (IPAddress.Parse(fields[2]), fields[3]);
+        // The clients of a tunnel each have their own share. A node of 0.4.0 names only their addresses.
+        http.Connection.Id = fields.Length > 5 ? $"{fields[2]} {fields[5]}" : fields[2];
         if (http.Request.IsHttps)
         {
             if (Certificates.Count > MaxCertificates) Certificates.Clear();

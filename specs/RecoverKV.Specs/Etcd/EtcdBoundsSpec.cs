@@ -16,7 +16,8 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
     private const string Put = "etcdserverpb.KV/Put", Range = "etcdserverpb.KV/Range";
-    private const string Watch = "etcdserverpb.Watch/Watch";
+    private const string Watch = "etcdserverpb.Watch/Watch", KeepAlive = "etcdserverpb.Lease/LeaseKeepAlive";
+    private const string SmallNode = "memory-limit = 256MiB";
 
     private readonly EtcdNode _node = shared.Node;
     private readonly EtcdClient _etcd = shared.Node.Client;
@@ -205,18 +206,109 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     [Fact]
     public async Task A_watch_beyond_the_limit_of_the_node_is_canceled_with_a_reason()
     {
+        using var other = new EtcdClient(_etcd.Http.BaseAddress!.Port);
+        using var first = other.Stream<WatchResponse>(Watch);
+        using var second = other.Stream<WatchResponse>(Watch);
         using var stream = _etcd.Stream<WatchResponse>(Watch);
         var create = new WatchRequest { CreateRequest = new() { Key = B("range/a"), RangeEnd = B("range/x") } };
-        var sent = Task.Run(async () =>
-        {
-            for (var i = 0; i <= 4096; i++) await stream.RequestStream.WriteAsync(create);
-        });
-        for (var i = 0; i <= 4096; i++) Assert.True((await stream.NextAsync()).Created);
-        await sent;
+        await CreateAsync(first, 4096);
+        Assert.True((await second.AskAsync(create)).Canceled, "the streams of a connection have one share");
+        await CreateAsync(stream, 1025);
 
         var last = await stream.NextAsync();
 
-        Assert.Equal((4096, true, "this node has too many watches"), (last.WatchId, last.Canceled, last.CancelReason));
+        Assert.Equal((1024, true, "this node has too many watches"), (last.WatchId, last.Canceled, last.CancelReason));
+
+        async Task CreateAsync(AsyncDuplexStreamingCall<IMessage, WatchResponse> call, int count)
+        {
+            var sent = Task.Run(async () =>
+            {
+                for (var i = 0; i < count; i++) await call.RequestStream.WriteAsync(create);
+            });
+            for (var i = 0; i < count; i++) Assert.True(await call.NextAsync() is { Created: true, Canceled: false });
+            await sent;
+        }
+    }
+
+    [Fact]
+    public async Task One_connection_leaves_calls_for_others()
+    {
+        await using var node = await EtcdNode.StartAsync(SmallNode);
+        using var greedy = new EtcdClient(node.Client.Http.BaseAddress!.Port);
+        var keepAlive = new LeaseKeepAliveRequest { ID = await node.Client.GrantAsync(600) };
+
+        var watches = await OpenAsync<WatchResponse>(Watch, new WatchRequest { CreateRequest = new() });
+        var keepAlives = await OpenAsync<LeaseKeepAliveResponse>(KeepAlive, keepAlive);
+
+        await node.Client.PutAsync("served");
+        Assert.Equal(768, watches);
+        // The refused watch may still have counted.
+        Assert.InRange(keepAlives, 127, 128);
+
+        async Task<int> OpenAsync<T>(string method, IMessage request) where T : class, IMessage<T>, new()
+        {
+            var count = 0;
+            while (await Record.ExceptionAsync(() => greedy.Stream<T>(method).AskAsync(request)) is null) count++;
+            return count;
+        }
+    }
+
+    [Fact]
+    public async Task One_connection_leaves_watch_memory_for_others()
+    {
+        await using var node = await EtcdNode.StartAsync(SmallNode);
+        using var greedy = new EtcdClient(node.Client.Http.BaseAddress!.Port);
+        using var other = node.Client.Stream<WatchResponse>(Watch);
+        using var first = greedy.Stream<WatchResponse>(Watch);
+        var create = new WatchRequest { CreateRequest = new() { Key = B(new string('k', 30_000)) } };
+        await first.AskAsync(create);
+        var last = first;
+        while (!(await last.AskAsync(create)).Canceled && node.Budget.Calls < 500)
+            last = greedy.Stream<WatchResponse>(Watch);
+
+        await other.AskAsync(create);
+        await node.Client.PutAsync(create.CreateRequest.Key.ToStringUtf8());
+        Assert.Single((await other.NextAsync().WaitAsync(Limit)).Events);
+
+        first.Dispose();
+        await Poll.UntilAsync(() => last.AskAsync(create), response => !response.Canceled);
+    }
+
+    [Fact]
+    public async Task One_connection_whose_uploads_stall_leaves_memory_for_others()
+    {
+        await using var node = await EtcdNode.StartAsync(SmallNode);
+        var value = new string('x', 30_000);
+        var begun = Frame(PutOp("stalled", value).RequestPut).AsMemory(..100);
+        var calls = new List<Task>();
+        // More than the memory for requests and the backlog take, so some are refused.
+        while (calls.Count < 300)
+        {
+            var call = new HttpRequestMessage(HttpMethod.Post, Put)
+            {
+                Content = new StalledContent(begun) { Headers = { ContentType = new("application/grpc") } },
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            calls.Add(Record.ExceptionAsync(() => node.Client.Http.SendAsync(call)));
+        }
+
+        await Task.WhenAny(calls).WaitAsync(Limit);
+
+        await node.Client.PutAsync("served", value).WaitAsync(Limit);
+        Assert.InRange(node.Budget.Backlog.Taken, 1, node.Budget.Backlog.MaxLarge);
+    }
+
+    [Fact]
+    public async Task Keep_alives_beyond_the_share_of_a_connection_wait_for_their_turn()
+    {
+        var request = new LeaseKeepAliveRequest { ID = await _etcd.GrantAsync(600) };
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(async _ =>
+        {
+            using var stream = _etcd.Stream<LeaseKeepAliveResponse>(KeepAlive);
+            for (var i = 0; i < 256; i++) await stream.RequestStream.WriteAsync(request);
+            for (var i = 0; i < 256; i++) Assert.Equal(600, (await stream.NextAsync()).TTL);
+        }));
     }
 
     [Fact]
@@ -252,5 +344,25 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
         return await _etcd.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+
+    private sealed class StalledContent(ReadOnlyMemory<byte> start) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            throw new NotSupportedException();
+
+        protected override async Task SerializeToStreamAsync(
+            Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            await stream.WriteAsync(start, cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
     }
 }

@@ -105,7 +105,7 @@ public sealed class WatchTableSpec
     public void Ranges_that_are_looked_at_for_each_key_are_few()
     {
         var range = KeyRange.Between("a", "c");
-        for (var i = 1; i <= WatchTable.MaxRanges; i++) _table.Begin(_ann, new WatchRequest(i, range));
+        for (var i = 1; i <= WatchTable.MaxRanges; i++) _table.Begin(new Client("eve"), new WatchRequest(i, range));
         _told.Clear();
         _table.Begin(_bob, new WatchRequest(1, range));
         _table.Begin(_bob, new WatchRequest(2, KeyRange.Prefix("a")));
@@ -282,6 +282,24 @@ public sealed class WatchTableSpec
         Said("ann 7 Done to 2: 7=v@2", "bob 1 Done to 2: 7=v@2");
         _table.End(_ann);
         Assert.Equal((1, 0), (_table.Count, _ann.Share.Watches));
+    }
+
+    [Theory]
+    [InlineData(1, long.MaxValue, 4096)]
+    [InlineData(180, 100_000, 75)]
+    public void One_client_leaves_ranges_and_memory_for_others(int keyBytes, long maxBytes, int share)
+    {
+        var table = new WatchTable(_kit.State, Tell, 1000) { MaxBytes = maxBytes };
+        var range = KeyRange.Between(new string('a', keyBytes), new string('c', keyBytes));
+        for (var i = 1; i <= WatchTable.MaxRanges; i++) table.Begin(_ann, new WatchRequest(i, range));
+        _told.Clear();
+
+        table.Begin(_bob, new WatchRequest(1, range));
+        table.End(_ann, 1);
+        table.Begin(_ann, new WatchRequest(1, range));
+
+        Said("ann 1 Done to 1:", "bob 1 Done to 1:");
+        Assert.Equal(share, _ann.Share.Watches);
     }
 
     [Fact]

@@ -43,16 +43,18 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         using var client = new OriginalClient(_port);
         Assert.Equal(Answer.Ok(0), await client.InitAsync("s:1"));
         using var strangers = new ConnectionFlood(_port);
+        using var others = new ConnectionFlood(_port);
+        using var third = new ConnectionFlood(_port);
         var halves = new List<HalfRequest>();
         for (var i = 1; i <= 2; i++)
         {
-            halves.Add(strangers.Begin(Large));
+            halves.Add((i == 1 ? strangers : others).Begin(Large));
             await Poll.UntilAsync(() => Held >= i * 3 * Large, Limit);
         }
 
         _budget.Timeout = TimeSpan.FromMilliseconds(100);
         Assert.Equal(
-            StatusCode.ResourceExhausted, await StatusAsync(await strangers.Begin(Large).Response.WaitAsync(Limit)));
+            StatusCode.ResourceExhausted, await StatusAsync(await third.Begin(Large).Response.WaitAsync(Limit)));
         _budget.Timeout = Limit;
         Assert.InRange(Held, Large, _budget.Requests.MaxLarge);
 
