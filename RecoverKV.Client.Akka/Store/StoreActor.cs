@@ -21,6 +21,7 @@ internal delegate void RequestObserver(StoreRequest request, StoreReply? reply, 
 /// </remarks>
 internal sealed class StoreActor : UntypedActor, IWithTimers
 {
+    private const int MinKnownSystems = 64;
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ClientSource _clients;
@@ -33,7 +34,9 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private readonly Queue<(Pending Pending, IWriter Writer, Task<WriteResult> Result)> _writes = new();
     private readonly HashSet<Pending> _reads = [];
     private readonly HashSet<IActorRef> _openWatches = [];
-    private int _watchActors;
+    private readonly Dictionary<IActorRef, Usage> _watchActors = [];
+    private readonly Dictionary<Address, Usage> _usage = [];
+    private int _forgetAt = MinKnownSystems;
     private int _requests;
     private long _bytes;
 
@@ -60,7 +63,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         switch (message)
         {
             case StoreRequest request:
-                Admit(new Pending(request, Sender, _observer));
+                Admit(new Pending(request, Sender, UsageOf(Sender.Path.Address), _observer));
                 break;
             case WriteCompleted:
                 AnswerWrites();
@@ -74,11 +77,12 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                 if (_awaitingWriter.Count + _awaitingClient.Count == 0) Timers.Cancel(nameof(CheckClient));
                 break;
             case WatchActor.Closed:
-                _openWatches.Remove(Sender);
+                if (_openWatches.Remove(Sender)) _watchActors[Sender].Watches--;
                 break;
             case Terminated terminated:
-                _openWatches.Remove(terminated.ActorRef);
-                _watchActors--;
+                if (!_watchActors.Remove(terminated.ActorRef, out var usage)) break;
+                if (_openWatches.Remove(terminated.ActorRef)) usage.Watches--;
+                usage.WatchActors--;
                 break;
             default:
                 Unhandled(message);
@@ -102,6 +106,19 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         _ = _clients.DisposeAsync().AsTask();
     }
 
+    private Usage UsageOf(Address system)
+    {
+        if (_usage.TryGetValue(system, out var known)) return known;
+        if (_usage.Count >= _forgetAt)
+        {
+            foreach (var (address, usage) in _usage)
+                if (usage is { Requests: 0, WatchActors: 0 }) _usage.Remove(address);
+            _forgetAt = MinKnownSystems + 2 * _usage.Count;
+        }
+
+        return _usage[system] = new Usage();
+    }
+
     private void Admit(Pending pending)
     {
         if (RequestCheck.Objection(pending.Request) is { } objection)
@@ -117,8 +134,20 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
             return;
         }
 
+        var own = pending.Usage;
+        if (own.Requests >= _limits.ShareOf(_limits.Requests)
+            || own.Requests > 0 && own.Bytes + pending.Bytes > _limits.ShareOf(_limits.RequestBytes))
+        {
+            pending.Reply(Failures.NotStarted(
+                pending.Request, FailureReason.Busy,
+                $"this actor system has {own.Requests} requests with {own.Bytes} bytes in flight."));
+            return;
+        }
+
         _requests++;
         _bytes += pending.Bytes;
+        own.Requests++;
+        own.Bytes += pending.Bytes;
         var waiting = pending.NeedsWriter ? _awaitingWriter : _awaitingClient;
         if (waiting.Count == 0 && TryStart(pending)) return;
         waiting.Enqueue(pending);
@@ -192,10 +221,14 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
 
     private void StartWatch(Watch watch, Pending pending, RecoverKvClient client)
     {
+        var (own, share) = (pending.Usage, _limits.ShareOf(_limits.Watches));
         // Actors of closed watches stay for a while to tell their subscribers, and have a looser bound.
-        if (_openWatches.Count >= _limits.Watches || _watchActors >= 4L * _limits.Watches)
+        if (_openWatches.Count >= _limits.Watches || _watchActors.Count >= 4L * _limits.Watches
+            || own.Watches >= share || own.WatchActors >= 4 * share)
         {
-            Finish(pending, Failures.NotStarted(watch, FailureReason.Busy, $"{_watchActors} watches are open."));
+            Finish(pending, Failures.NotStarted(
+                watch, FailureReason.Busy,
+                $"{_watchActors.Count} watches are open, {own.WatchActors} of them for this actor system."));
             return;
         }
 
@@ -204,8 +237,11 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         // Without a subscriber, nothing would ever end the watch.
         if (pending.ReplyTo.IsNobody() || pending.ReplyTo.Path.Name == "deadLetters") return;
         var props = WatchActor.PropsFor(watch, pending.ReplyTo, client, _local?.Invoke()?.CutOff ?? default);
-        _openWatches.Add(Context.Watch(Context.ActorOf(props)));
-        _watchActors++;
+        var actor = Context.Watch(Context.ActorOf(props));
+        _openWatches.Add(actor);
+        _watchActors.Add(actor, own);
+        own.Watches++;
+        own.WatchActors++;
     }
 
     private void Finish(Pending pending, StoreReply reply)
@@ -218,16 +254,32 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     {
         _requests--;
         _bytes -= pending.Bytes;
+        pending.Usage.Requests--;
+        pending.Usage.Bytes -= pending.Bytes;
+    }
+
+    /// <summary>What the senders of one actor system hold.</summary>
+    private sealed class Usage
+    {
+        internal int Requests { get; set; }
+
+        internal long Bytes { get; set; }
+
+        internal int Watches { get; set; }
+
+        internal int WatchActors { get; set; }
     }
 
     /// <summary>A request that has no reply yet.</summary>
-    private sealed class Pending(StoreRequest request, IActorRef replyTo, RequestObserver? observer)
+    private sealed class Pending(StoreRequest request, IActorRef replyTo, Usage usage, RequestObserver? observer)
     {
         private readonly long _arrived = Stopwatch.GetTimestamp();
 
         internal StoreRequest Request => request;
 
         internal IActorRef ReplyTo => replyTo;
+
+        internal Usage Usage => usage;
 
         internal bool NeedsWriter => request is StoreWrite or OpenSession or LeaseKeepAlive;
 

@@ -17,4 +17,10 @@ internal sealed record StoreLimits
 
     /// <summary>The open watches.</summary>
     internal int Watches { get; init; } = 16 * 1024;
+
+    /// <summary>Whether the actor serves several actor systems, as on a node.</summary>
+    internal bool IsShared { get; init; }
+
+    /// <summary>How much of a limit one actor system may use.</summary>
+    internal long ShareOf(long limit) => IsShared ? limit - limit / 4 : limit;
 }

@@ -77,7 +77,7 @@ internal sealed class EndpointSystem
     public static StoreLimits LimitsOf(NodeSettings settings, MemoryBudget memory)
     {
         var api = settings.ActorApi;
-        var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
+        var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches, IsShared = true };
         // A request is held as its frame, as a message and as an encoded write.
         return limits with { RequestBytes = Math.Min(limits.RequestBytes, memory.Requests / 3) };
     }

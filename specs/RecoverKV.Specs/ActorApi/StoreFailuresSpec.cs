@@ -87,6 +87,44 @@ public sealed class StoreFailuresSpec : ActorApiKit
     }
 
     [Fact]
+    public async Task One_actor_system_leaves_watches_for_others()
+    {
+        await using var node = await ServingNode.StartAsync("actors.max-watches = 4");
+        using var other = ActorSystem.Create("other", ConfigOf());
+        var store = Sys.ActorSelection(node.Endpoint.StorePath);
+        for (var i = 0; i < 3; i++)
+        {
+            store.Tell(new Watch("k"), TestActor);
+            await FishForMessageAsync(message => message is WatchStarted);
+        }
+
+        var watch = await WatchAsync(LastSender);
+        await RefusedAsync(store, new Watch("k"), FailureReason.Busy);
+        await AskAsync<WatchStarted>(other.ActorSelection(node.Endpoint.StorePath), new Watch("k"));
+
+        watch.Tell(WatchCancel.Instance);
+        await FishForMessageAsync(message => message is Terminated);
+        await Poll.UntilAsync(() => store.Ask(new Watch("k"), ServingNode.Limit), reply => reply is WatchStarted);
+    }
+
+    [Theory]
+    [InlineData(4, 1_000_000)]
+    [InlineData(100, 44_000)]
+    public async Task One_actor_system_leaves_requests_for_others(int requests, long bytes)
+    {
+        using var other = ActorSystem.Create("other", ConfigOf());
+        var (limits, nobody) = (new StoreLimits { Requests = requests, RequestBytes = bytes, IsShared = true }, Nobody);
+        var store = Sys.ActorOf(StoreActor.PropsFor(() => new ClientSource(nobody, new(), false), limits));
+        var (put, probe) = (new Put("k", new byte[10_000]), CreateTestProbe(other));
+        for (var i = 0; i < 4; i++) store.Tell(put, TestActor);
+        store.Tell(put, probe);
+        store.Tell(PoisonPill.Instance);
+
+        Assert.Equal(FailureReason.Unavailable, (await probe.ExpectMsgAsync<NotApplied>()).Reason);
+        Assert.Equal(FailureReason.Busy, (await ExpectMsgAsync<NotApplied>()).Reason);
+    }
+
+    [Fact]
     public void Props_refuse_bad_arguments_at_once()
     {
         Assert.Throws<ArgumentException>(() => RecoverKvStore.Props(["no port:"]));
