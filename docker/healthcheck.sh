@@ -16,4 +16,8 @@ for scheme in http https; do
   esac
 done
 
-recoverkv status "$@" --timeout 5 --contact "${HEALTHCHECK_CONTACT:-$HOSTNAME:4051}" || exit 1
+recoverkv status "$@" --timeout 5 --contact "${HEALTHCHECK_CONTACT:-$HOSTNAME:4051}"
+case $probe:$? in
+  *:0 | livez:1) exit 0 ;; # A node is live also while its cluster takes no writes.
+  *) exit 1 ;;
+esac

@@ -20,7 +20,8 @@ os.environ.update(AWS_ENDPOINT_URL_S3=f"http://{S3}", AWS_SHARED_CREDENTIALS_FIL
 
 
 def run(*arguments):
-    return subprocess.run([PROGRAM, *map(str, arguments)], check=True, capture_output=True, text=True).stdout
+    check = arguments[0] != "status"  # It is polled, and fails while the cluster takes no writes.
+    return subprocess.run([PROGRAM, *map(str, arguments)], check=check, capture_output=True, text=True).stdout
 
 
 def start(name, port, count, archived, settings=""):

@@ -408,6 +408,8 @@ public sealed partial record NodeSettings
             SilenceLimit = read.Duration("silence-limit"),
             ToleratedDelay = read.Duration("tolerated-delay"),
             ShortLease = Briefly(read, "read-lease", TimeSpan.Zero, "lease"),
+            ReadsByMajority = read.Choice(
+                "read-mode", new Dictionary<string, bool> { ["lease"] = false, ["majority"] = true }),
             DropAfter = Briefly(read, "drop-after", 3 * read.Duration("tolerated-delay"), "lease", "silence-limit"),
             ElectionRankDelay = read.Duration("election-rank-delay"),
             ElectionJitter = read.Duration("election-jitter"),

@@ -5,6 +5,7 @@ using Akka.Event;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
@@ -67,6 +68,9 @@ internal sealed class GatewayActor : UntypedActor
         {
             case SpaceAdmission.Turn turn:
                 _admission.Release(turn);
+                break;
+            case PeerDisconnected:
+                _to.Replica?.Tell(message);
                 break;
             case SpaceAdmission.Served served:
                 _admission.Charge(served);

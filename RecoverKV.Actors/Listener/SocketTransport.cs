@@ -219,7 +219,10 @@ internal sealed class SocketTransport : Transport
     {
         if (_links.TryRemove(link, out var peer) && peer is not null)
             _fromPeers.TryRemove(KeyValuePair.Create(peer, link));
+        if (!_ends && _links.All(other => other.Key.Peer != link.Peer)) _ = ReportAsync(new(link.Peer));
     }
+
+    private async Task ReportAsync(PeerDisconnected lost) => (await _context.Gateway.ConfigureAwait(false)).Tell(lost);
 
     private void SetBuffers(Socket socket)
     {

@@ -31,6 +31,8 @@ internal static class LogEvents
     public static readonly LogEventType MalformedPeerMessage = new(2010, nameof(MalformedPeerMessage), Information);
     public static readonly LogEventType ClusterLimitsAdopted = new(2011, nameof(ClusterLimitsAdopted), Information);
     public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
+    public static readonly LogEventType WritesWaiting = new(2013, nameof(WritesWaiting), Warning);
+    public static readonly LogEventType ClockPaused = new(2014, nameof(ClockPaused), Warning);
 
     // Membership and the pool
     public static readonly LogEventType MembershipChanged = new(2100, nameof(MembershipChanged), Information);

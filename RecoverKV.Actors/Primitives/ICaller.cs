@@ -29,6 +29,8 @@ public sealed class Share
     /// <summary>How many groups of its writes wait for a lookup in the state machine.</summary>
     internal int Lookups { get; set; }
 
+    internal int HeldLeases { get; set; }
+
     internal int Reads { get; set; }
 
     internal long ReadBytes { get; set; }

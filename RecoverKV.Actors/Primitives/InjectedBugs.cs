@@ -97,8 +97,8 @@ internal enum InjectedBugs
     /// <summary>R13: a new sequencer does not give leases their whole time again.</summary>
     LeaseTimesKept,
 
-    /// <summary>R13: who was the sequencer and has no lease any more keeps leases alive.</summary>
-    KeepAliveWithoutLease,
+    /// <summary>R13: a keep-alive rests on the read lease, and no majority confirms it.</summary>
+    KeepAliveUnderLease,
 
     /// <summary>R13: a lease is kept alive although its end is on its way through the log.</summary>
     EndingKeptAlive,
@@ -237,12 +237,48 @@ internal enum InjectedBugs
     /// <summary>R1: the time limit of a campaign ignores the measured delays.</summary>
     CampaignTimeFixed,
 
-    /// <summary>R5: the lease time ignores the measured delays.</summary>
-    LeaseTimeFixed,
+    /// <summary>R1: the time limits of an active view ignore the measured delays.</summary>
+    PatienceFixed,
 
     /// <summary>R18: a resting replica counts as holding a read lease.</summary>
     RestCountsAsLease,
 
     /// <summary>R18: a resting replica never doubts its sequencer.</summary>
     RestNeverEnds,
+
+    /// <summary>R5: a read relies on a confirmation that began before it arrived.</summary>
+    EarlierConfirmationUsed,
+
+    /// <summary>R5: a member that has promised a higher epoch counts as confirming.</summary>
+    HigherPromiseConfirms,
+
+    /// <summary>R5: a replica that is not a member of the view counts as confirming.</summary>
+    AnyIncarnationConfirms,
+
+    /// <summary>R5: a reply to an earlier process run counts as confirming.</summary>
+    EarlierRunConfirms,
+
+    /// <summary>R5: an echo confirms the requests that were sent after its reading.</summary>
+    AnyEchoConfirms,
+
+    /// <summary>R5: the sequencer's node gives a read index without a lease or a confirmation.</summary>
+    ReadIndexNotConfirmed,
+
+    /// <summary>R5: a replica that should ask a majority takes read leases.</summary>
+    ReadModeIgnored,
+
+    /// <summary>R5: a replica keeps its read lease when it hears of a higher epoch.</summary>
+    HigherEpochIgnored,
+
+    /// <summary>R5: a lease that was in flight during a pause of the clock is taken.</summary>
+    DoubtedLeaseRevived,
+
+    /// <summary>R5: a view records a lease time that has grown with the delays.</summary>
+    LeaseTimeStretched,
+
+    /// <summary>R5: a view shortens the lease time while a longer lease may run.</summary>
+    LongerLeaseCutShort,
+
+    /// <summary>R11: a view that is not joint admits an incarnation that began during its campaign.</summary>
+    LateIncarnationAdmitted,
 }

@@ -1,10 +1,18 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Elections;
 
 namespace RecoverKV.Actors.Protocol;
 
+/// <summary>What writes wait for, and for how much longer if that is known.</summary>
+internal sealed record WriteWait(string Cause, TimeSpan? Left = null)
+{
+    public override string ToString() =>
+        Left is { } left ? FormattableString.Invariant($"{Cause}, which expires in {left.TotalSeconds:0.0} s") : Cause;
+}
+
 /// <summary>Keeps the explanations of why a replica is not in service, for the log and the status. Each one is valid
 /// until another view is accepted. Nothing in the protocol depends on them. Not thread-safe.</summary>
-internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, ElectionTimer timer)
+internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, ElectionTimer timer, QuorumDelay delay)
 {
     // An election takes about one lease time, so a missing quorum is reported only after a few.
     private const int ReportAfterLeases = 4;
@@ -15,6 +23,7 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
 
     private (string Text, Epoch View)? _otherHistory, _digestsDiffer, _lostWrites, _noQuorum;
     private TimeSpan _startedAt;
+    private (TimeSpan DueAt, string? Logged)? _warning;
 
     /// <summary>How this replica's data disagrees with that of others; null if it is not known to.</summary>
     public string? Disagreement => Current(_otherHistory) ?? Current(_digestsDiffer);
@@ -22,40 +31,65 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
     /// <summary>The replica starts.</summary>
     public void Start() => _startedAt = context.Now;
 
-    /// <summary>Why there is no sequencer; null if nothing is known, or an election may still succeed.</summary>
-    /// <param name="now">The local clock.</param>
+    /// <summary>Which lost data prevents an election; null if none is known to.</summary>
     /// <param name="hasLostData">Whether this replica has no view because it lost its data.</param>
-    public string? WhyNoSequencer(TimeSpan now, bool hasLostData)
-    {
-        if (Current(_lostWrites) is { } lostWrites) return lostWrites;
-        if (hasLostData)
-        {
-            return "this node lost its data and is waiting for a node that has the data of "
-                + $"{PeerIdentity.Describe(log.Cluster)}; it will not help to create a new cluster. {RescueHint}";
-        }
+    public string? WhyNoSequencer(bool hasLostData) => Current(_lostWrites) ?? (hasLostData
+        ? "this node lost its data and is waiting for a node that has the data of "
+            + $"{PeerIdentity.Describe(log.Cluster)}; it will not help to create a new cluster. {RescueHint}"
+        : null);
 
-        var silence = now - Times.Max(timer.LastHeartbeat, _startedAt);
-        return silence > ReportAfterLeases * log.LeaseTime ? Current(_noQuorum) : null;
+    /// <summary>What the view that this node leads waits for; null if it commits.</summary>
+    public WriteWait? WaitOfSequencer(TimeSpan now, SequencerOutput.Status status, bool isDiskStalled) =>
+        isDiskStalled ? new($"writes wait for the disk of {context.Self.Node}")
+        : status.StalledDisks is { } disks ? new(disks)
+        : now < status.OpensAt ? new("writes wait for the read lease of a dropped member", status.OpensAt - now)
+        : null;
+
+    /// <summary>What the election waits for; null if a sequencer is heard, or nothing is known yet.</summary>
+    public WriteWait? WaitOfElection(TimeSpan now, bool continuesTenure)
+    {
+        var (silence, lease) = (now - timer.LastHeartbeat, context.Options.Lease);
+        if (silence <= lease / 2) return null;
+        if (delay.SlowDisks is { Length: > 0 } slow && (continuesTenure || silence >= log.LeaseTime))
+            return new($"the election waits for the disk of {string.Join(", ", slow)}");
+        if (silence < log.LeaseTime && !continuesTenure)
+            return new($"the election waits for the read lease of {log.View.Sequencer}", log.LeaseTime - silence);
+        var isLate = Times.Min(silence, now - _startedAt) > ReportAfterLeases * lease;
+        return isLate && Current(_noQuorum) is { } noQuorum ? new(noQuorum) : null;
     }
 
-    /// <summary>A canvass has found no majority.</summary>
-    public void NoteFailedCanvass(HashSet<MemberId> responded, HashSet<MemberId> wouldPromise)
+    /// <summary>Logs each cause of a wait that lasts longer than an election.</summary>
+    public void Tick(WriteWait? wait)
+    {
+        _warning = wait is null ? null : _warning ?? (context.Now + 2 * context.Options.Lease, null);
+        if (_warning is not var (dueAt, logged) || context.Now < dueAt || logged == wait!.Cause) return;
+        _warning = (context.Now + 10 * context.Options.Lease, wait.Cause);
+        context.Log(LogEvents.WritesWaiting, $"{context.Self} takes no writes: {wait}");
+    }
+
+    /// <summary>A canvass or a campaign has found no majority of this view.</summary>
+    public void NoteNoQuorum(View view, HashSet<MemberId> responded, HashSet<MemberId> wouldPromise)
     {
         if (!log.HasView) return;
-        var members = log.View.Members;
+        var lacksPrevious = view.IsJoint && View.IsMajority(view.Members, wouldPromise.Contains);
+        var members = lacksPrevious ? view.Roster!.Previous : view.Members;
+        if (members.All(wouldPromise.Contains)) return;
         bool IsReplaced(MemberId member) => !responded.Contains(member) && responded.Any(r => r.Node == member.Node);
         var reasons = members.Where(member => !wouldPromise.Contains(member)).Select(member =>
             responded.Contains(member) ? $"{member.Node} does not vote for this node"
             : IsReplaced(member) ? $"{member.Node} has lost or replaced its data directory"
             : $"{member.Node} is not responding");
         // A replaced data directory does not come back by itself.
-        var remedy = members.Count(member => !IsReplaced(member)) >= log.View.Majority ? "" : $". {RescueHint}";
-        _noQuorum = ($"no quorum: {string.Join(", ", reasons)}{remedy}", log.View.Epoch);
+        var remedy = members.Count(member => !IsReplaced(member)) > members.Length / 2 ? "" : $". {RescueHint}";
+        var whose = lacksPrevious ? " of the previous members, which an unfinished membership change needs" : "";
+        _noQuorum = ($"no quorum{whose}: {string.Join(", ", reasons)}{remedy}", log.View.Epoch);
     }
 
     /// <summary>R11: a campaign has failed, possibly because too many members have lost committed writes.</summary>
     public void NoteFailedCampaign(Campaign campaign)
     {
+        if (campaign is { Base: null, Newest: { IsJoint: true } joint })
+            NoteNoQuorum(joint, [.. campaign.Promises.Keys], [.. campaign.Promises.Keys]);
         if (campaign.Base is not null || campaign.LostData.Count == 0) return;
         var members = campaign.LostData.OrderBy(member => member.Node.Name, StringComparer.Ordinal)
             .Select(member => $"{member.Node} has them only up to {campaign.Promises[member].Contiguous}");

@@ -30,6 +30,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>R6: <see cref="ProtocolOptions.FetchTimeout"/>, and more where round trips are long.</summary>
     public TimeSpan FetchTimeout { get; set; } = options.FetchTimeout;
 
+    /// <summary>R1: by how much five round trips to a majority exceed the lease time now.</summary>
+    public TimeSpan Slack { get; set; }
+
     /// <summary>The bugs that a spec has injected.</summary>
     public InjectedBugs Bugs { get; set; }
 

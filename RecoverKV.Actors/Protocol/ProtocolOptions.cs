@@ -65,6 +65,9 @@ public sealed record ProtocolOptions
     /// <see cref="Lease"/>, as in release 0.3.0.</summary>
     internal TimeSpan ShortLease { get; init; }
 
+    /// <summary>R5: whether this replica takes no read lease, so that a majority confirms each of its reads.</summary>
+    internal bool ReadsByMajority { get; init; }
+
     /// <summary>R8: the shortest time for which a silent member may hold up a commit; zero for
     /// <see cref="SilenceLimit"/>.</summary>
     internal TimeSpan DropAfter { get; init; }

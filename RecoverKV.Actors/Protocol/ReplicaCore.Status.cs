@@ -57,6 +57,9 @@ public sealed partial class ReplicaCore
     /// <inheritdoc cref="ElectionTimer.HasLiveCandidateAt"/>
     internal bool HasLiveCandidate(TimeSpan now) => _parts.ElectionTimer.HasLiveCandidateAt(now);
 
+    /// <inheritdoc cref="ReplicaLog.Patience"/>
+    internal TimeSpan Patience => _parts.Log.Patience;
+
     /// <inheritdoc cref="Journal.WaitAt"/>
     internal TimeSpan DiskWait(TimeSpan now) => _parts.Journal.WaitAt(now);
 
@@ -156,7 +159,7 @@ public sealed partial class ReplicaCore
     {
         var (log, self) = (_parts.Log, _context.Self.Node);
         if (_parts.Leadership.HasSequencer) return self;
-        var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.LeaseTime || _parts.Rest.CoversSilenceAt(now);
+        var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.Patience || _parts.Rest.CoversSilenceAt(now);
         return isHeard && log.HasView && log.IsViewCurrent && View.Sequencer != self ? View.Sequencer : null;
     }
 
@@ -192,13 +195,27 @@ public sealed partial class ReplicaCore
             ?? diagnostics.Disagreement
             ?? _parts.Disk.Describe(now)
             ?? (Standing == NodeStanding.Waiting ? "this node is waiting to be added to a cluster" : null)
-            ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(now, _parts.Voter.RefusesFirstView) : null)
+            ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(_parts.Voter.RefusesFirstView) : null)
+            ?? WritesWaitFor(now)?.ToString()
             ?? _parts.Transfer.Describe(now)
             ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason())
             ?? (Standing == NodeStanding.Learner && !IsObserver
                 ? "this learner becomes a member when it has caught up"
                 : null);
     }
+
+    /// <summary>Whether the cluster commits writes, as far as this replica can tell.</summary>
+    internal bool TakesWrites(TimeSpan now) => WritesWaitFor(now) is null
+        && (Serves(now) || (!_parts.Log.IsInSync && LastHeartbeat.Epoch == View.Epoch && KnownSequencer(now) != null));
+
+    /// <summary>R1: the round trip to a majority, if that lengthens the time limits; otherwise zero.</summary>
+    internal TimeSpan SlowMajority => _context.Slack > TimeSpan.Zero ? _parts.Delay.RoundTrip : TimeSpan.Zero;
+
+    private WriteWait? WritesWaitFor(TimeSpan now) =>
+        _parts.Leadership.Status is { } status ? _parts.Diagnostics.WaitOfSequencer(
+            now, status, isDiskStalled: JournalTrouble is not null || DiskWait(now) > 5 * Options.Window)
+        : !_parts.Log.HasView || _parts.Log.IsRemoved || _parts.Rest.CoversSilenceAt(now) ? null
+        : _parts.Diagnostics.WaitOfElection(now, HasSequencer);
 
     private string? SpaceReason() => IsSequencer
         ? _parts.Quota.Report.DescribeCluster(_parts.Leadership.Status?.Shortages ?? [])

@@ -140,8 +140,6 @@ public sealed partial class ReplicaCore
         }
 
         _parts.Delay.Tick(IsResting);
-        _context.FetchTimeout =
-            Options.FetchTimeout + Times.Max(2 * _parts.Delay.RoundTrip, _parts.Log.LeaseTime - Options.Lease);
         _parts.Rest.Tick();
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
@@ -152,6 +150,7 @@ public sealed partial class ReplicaCore
         Settle();
         _parts.Upkeep.Tick();
         _parts.Election.Tick();
+        _parts.Diagnostics.Tick(WritesWaitFor(now));
         if (!_parts.Rest.CoversSilenceAt(now)) _parts.Relay.Tick();
         _parts.Departure.Tick();
         _parts.Reads.Tick();
@@ -205,6 +204,20 @@ public sealed partial class ReplicaCore
     internal void SequencerFailed(TimeSpan now)
     {
         if (Begin(now)) _parts.Election.SequencerEnded();
+    }
+
+    /// <summary>R5: another clock shows a pause that the monotonic one has missed.</summary>
+    internal void ClockPaused(TimeSpan now)
+    {
+        if (Begin(now)) _parts.Lease.Doubt();
+    }
+
+    /// <inheritdoc cref="SequencerInput.Disconnected"/>
+    internal void Disconnected(TimeSpan now, NodeId node)
+    {
+        if (!Begin(now)) return;
+        _parts.Leadership.Disconnected(node);
+        Settle();
     }
 
     /// <summary>R3, R9: writes of a client, in the order of its calls. Each one is answered unless this replica

@@ -33,18 +33,18 @@ internal sealed class ReplicaParts : IReplicaControl
         Rest = new Rest(context, Log, machine, timer);
         Disk = new SlowDisk(context, Journal);
         Isolation = new Isolation(context, Log);
-        Diagnostics = new Diagnostics(context, Log, timer);
+        Diagnostics = new Diagnostics(context, Log, timer, Delay);
 
         // Serving clients, and applying what is committed.
         var blocked = new BlockedReads(context.Options);
         var integrity = new IntegrityCheck(machine);
         Lease = new ReadLease(context, Service, Log, machine, Rest);
-        Grants = new ShortLeaseGrants(context, Log, Lease);
         ReadIndex = new ReadIndex(context, Log, Lease);
+        Grants = new ShortLeaseGrants(context, Log, Lease, ReadIndex);
         Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
         Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
-        Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, tellSequencer);
-        ClientLeases = new LeaseService(context, Log, machine, Lease, Leadership);
+        Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, ReadIndex, tellSequencer);
+        ClientLeases = new LeaseService(context, Log, machine, Lease, ReadIndex, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
         Forwarding = new Forwarding(context, Log, machine);
         Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership, Forwarding);
@@ -62,7 +62,8 @@ internal sealed class ReplicaParts : IReplicaControl
         Voter = new Voter(
             context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
             Gaps, Rest);
-        Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Grants, Rest);
+        Election = new Election(
+            context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Lease, Grants, Rest);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election);
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);

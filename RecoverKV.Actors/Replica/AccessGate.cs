@@ -28,7 +28,9 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
     public bool Admits(TimeSpan now, IClientMessage request, ReadPoint? waitsFor)
     {
         var requirement = Requirements.Of(request);
-        if (request is not AccessRequest && requirement is Requirement.Nothing or Requirement.Permissions) return true;
+        // R15: the sequencer's list of the members is a linearizable read too.
+        var isRead = request is AccessRequest || (request is MembershipRequest && core.IsSequencer);
+        if (!isRead && requirement is Requirement.Nothing or Requirement.Permissions) return true;
         var (sender, point) = (context.Sender, core.AwaitAccessChanges(now, waitsFor));
         var serves = point is not null;
         if (point is { } open && !core.HasReached(open))

@@ -79,7 +79,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     {
         foreach (var (client, caller) in _callers)
         {
-            if (caller.Share is { Watches: 0, Reads: 0, Writes: 0, Lookups: 0 } && isOld(caller))
+            if (caller.Share is { Watches: 0, Reads: 0, Writes: 0, Lookups: 0, HeldLeases: 0 } && isOld(caller))
                 _callers.Remove(client);
         }
     }

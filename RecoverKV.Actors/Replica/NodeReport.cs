@@ -77,7 +77,12 @@ internal sealed class NodeReport(
         core.Committed.Value, core.Gap, core.KeyCount, Reason(now, checkpoints.Trouble), core.Applied.Value,
         (long)core.Digest, core.AnswersAlone(now), core.Cluster, core.State.Revision)
     {
-        Figures = Figures(core.Space, checkpoints, disk) with { Outside = Outside(now) },
+        Figures = Figures(core.Space, checkpoints, disk) with
+        {
+            Outside = Outside(now),
+            TakesWrites = core.TakesWrites(now),
+            SlowMajority = (long)core.SlowMajority.TotalMilliseconds,
+        },
     };
 
     private NodeFigures Figures(SpaceReport space, Checkpointer checkpoints, DiskSpaceMonitor disk) => new()
@@ -94,6 +99,7 @@ internal sealed class NodeReport(
         Members = [.. core.View.Members.Select(member => FiguresOf(member.Node))],
         Learners = [.. core.View.Learners.Select(learner => FiguresOf(learner.Node))],
         Standing = core.Standing,
+        ReadsByMajority = core.Options.ReadsByMajority,
         CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
         CheckpointUid = core.Checkpoints.SavedUid.Value,
         TransferProgress = core.TransferShare,

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
@@ -18,6 +19,8 @@ internal sealed partial class ReplicaActor
     {
         // After a failed recovery, the node is about to stop.
         if (_replay is not null) return;
+        // R5: only a pause before the arrival of a read can make it stale.
+        if (!_options.ReadsByMajority && _clocks.Check() is { } missed) OnClockPaused(missed);
         var deferred = message as AccessGate.Deferred;
         message = deferred?.Request ?? message;
         if (OnRestartCause(message))
@@ -33,6 +36,16 @@ internal sealed partial class ReplicaActor
         if (!isHandled) Unhandled(message);
         if (_ticks.IsDueAfter(message, Now)) Tick(Now);
         CarryOut();
+    }
+
+    private void OnClockPaused(TimeSpan missed)
+    {
+        _core.ClockPaused(Now);
+        if (_settings.Space is not null || missed < _options.HeartbeatInterval) return;
+        _log.Write(
+            LogEvents.ClockPaused,
+            $"The machine was paused for {(long)missed.TotalMilliseconds} ms, or its wall clock was set forward, so "
+            + "this node gave up its read lease. If machines can be paused, set recoverkv.read-mode = majority");
     }
 
     private bool OnRestartCause(object message)
@@ -68,6 +81,9 @@ internal sealed partial class ReplicaActor
                 break;
             case SequencerOutput output:
                 _core.Receive(Now, output);
+                break;
+            case PeerDisconnected lost:
+                _core.Disconnected(Now, new NodeId(lost.Node));
                 break;
             case FrontInbox inbox:
                 _core.Forward(Now, inbox.Take());

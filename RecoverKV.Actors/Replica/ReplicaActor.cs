@@ -59,6 +59,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly NodeHost _host = NodeHost.Of(Context.System);
+    private readonly ClockWatch _clocks = new(TimeProvider.System, ClockWatch.SinceBoot);
     private readonly ClientLoad _load = new();
     private readonly FrontInbox _inbox = new(Context.System, Context.Self);
     private readonly Dictionary<NodeId, PeerFront> _fronts = [];

@@ -68,6 +68,8 @@ internal static class PeerMapping
             Clock = m.Clock.Ticks,
             Lease = m.Lease.Ticks,
         },
+        Confirm m => new Peer.Probe { Run = m.Run, Request = m.Number },
+        ConfirmReply m => new Peer.ProbeReply { Epoch = m.Epoch.Value, Run = m.Run, Request = m.Number },
         Probe m => new Peer.Probe { Epoch = m.Epoch.Value, Number = m.Number, Clock = m.Clock.Ticks },
         ProbeReply m => new Peer.ProbeReply
         {
@@ -135,6 +137,9 @@ internal static class PeerMapping
                 Clock = new TimeSpan(m.Clock),
                 Lease = new TimeSpan(m.Lease),
             },
+        "P" when Peer.Probe.Parser.Parse(body) is { Run: not 0 } m => new Confirm(m.Run, m.Request),
+        "p" when Peer.ProbeReply.Parser.Parse(body) is { Run: not 0 } m =>
+            new ConfirmReply(new Epoch(m.Epoch), m.Run, m.Request),
         "P" when Peer.Probe.Parser.Parse(body) is var m =>
             new Probe(new Epoch(m.Epoch), m.Number) { Clock = new TimeSpan(m.Clock) },
         "p" when Peer.ProbeReply.Parser.Parse(body) is var m => new ProbeReply(new Epoch(m.Epoch), m.Number)

@@ -59,6 +59,15 @@ internal sealed record NodeFigures
     /// <summary>How far its replicas of those spaces are.</summary>
     public RebuildState Rebuild { get; init; }
 
+    /// <summary>Whether it takes no read leases.</summary>
+    public bool ReadsByMajority { get; init; }
+
+    /// <summary>Whether it knows of a sequencer that commits writes; null from a node of 0.4.0.</summary>
+    public bool? TakesWrites { get; init; }
+
+    /// <summary>Its round trip to a majority in milliseconds, if that lengthens its timeouts; otherwise 0.</summary>
+    public long SlowMajority { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 

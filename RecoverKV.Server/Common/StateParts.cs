@@ -76,8 +76,9 @@ internal static class StateParts
         RecoverKvClient client, string? node, bool isStale, CancellationToken cancellation)
     {
         var nodes = isStale ? [] : (await client.LedStatusAsync(cancellation)).Nodes;
-        var needed = isStale ? 0 : nodes.FirstOrDefault(n => n.IsSequencer)?.AppliedUid ?? throw new NotDoneException(
-            "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
+        var needed = isStale ? 0 : (await ConfirmedSequencerAsync(client, nodes, cancellation))?.AppliedUid
+            ?? throw new NotDoneException(
+                "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
         string[] givers = node is not null ? [node]
             : [.. nodes.Where(n => n.Mode == NodeMode.Alive).OrderBy(n => n.IsSequencer).Select(n => n.Node)];
         NotDoneException? refusal = null;
@@ -104,6 +105,17 @@ internal static class StateParts
         }
 
         throw refusal ?? new NotDoneException("No node is ALIVE; check `recoverkv status` and try again.");
+    }
+
+    // A sequencer that has been replaced may not know it yet.
+    private static async Task<NodeStatus?> ConfirmedSequencerAsync(
+        RecoverKvClient client, IReadOnlyList<NodeStatus> nodes, CancellationToken cancellation)
+    {
+        if (!nodes.Any(node => node.IsSequencer)) return null;
+        var view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
+        return nodes.FirstOrDefault(Leads) ?? (await client.LedStatusAsync(cancellation)).Nodes.FirstOrDefault(Leads);
+
+        bool Leads(NodeStatus node) => node.IsSequencer && node.Epoch >= view.Epoch;
     }
 
     private static async Task<BackupPart> AskAsync(

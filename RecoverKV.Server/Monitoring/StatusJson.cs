@@ -16,6 +16,8 @@ internal static class StatusJson
         ["nodes"] = ArrayOf(overview.Nodes, node => Fields(node, overview)),
         ["others"] = ArrayOf(overview.Others, node => Fields(node, overview)),
         ["pool"] = ArrayOf(overview.Pool, Fields),
+        ["takesWrites"] = overview.TakesWrites,
+        ["readsByMajority"] = overview.ReadsByMajority,
     });
 
     /// <summary>The output of <c>status NODE</c>.</summary>
@@ -98,6 +100,7 @@ internal static class StatusJson
         ["isServing"] = n.IsServing,
         ["isObserver"] = overview.IsObserver(n),
         ["outsideReason"] = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
+        ["readMode"] = n.Figures is null ? null : n.Figures.ReadsByMajority ? "majority" : "lease",
         ["archive"] = n.Figures?.Archive is not { } archive ? null : new JsonObject
         {
             ["ageSeconds"] = (long?)archive.Age?.TotalSeconds,

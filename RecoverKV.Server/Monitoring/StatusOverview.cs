@@ -29,6 +29,19 @@ internal sealed class StatusOverview
     /// <summary>R12: the cluster that most of the nodes belong to; empty if there is none.</summary>
     public Guid Cluster { get; }
 
+    /// <summary>Whether the cluster commits writes. The other nodes speak for a sequencer that did not respond. Those
+    /// of 0.4.0 say only whether they serve reads.</summary>
+    public bool TakesWrites =>
+        Witnesses.Max(node => node.Figures?.TakesWrites) ?? Witnesses.Any(node => node.IsServing);
+
+    /// <summary>Whether it is known to commit none. A node outside the cluster cannot tell.</summary>
+    public bool IsStalled => !TakesWrites && View.Standing is not (NodeStanding.Waiting or NodeStanding.Removed);
+
+    /// <summary>R5: whether all nodes have responded, and none takes read leases.</summary>
+    public bool ReadsByMajority => Nodes.Count > 0 && Nodes.All(node => node.Figures is { ReadsByMajority: true });
+
+    private IEnumerable<NodeStatus> Witnesses => _newest is { IsSequencer: true } ? [_newest] : Nodes;
+
     private NodeFigures View => _newest?.Figures ?? new NodeFigures();
 
     /// <summary>What a node is in the cluster.</summary>

@@ -45,7 +45,8 @@ internal static class StatusText
 
     /// <summary>A table with a row per node, their notes, and a table of the pool if that is known.</summary>
     public static string OfCluster(StatusOverview overview) =>
-        Of([.. overview.Nodes, .. overview.Others], overview) + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
+        Of([.. overview.Nodes, .. overview.Others], overview) + ReadMode(overview)
+        + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
 
     /// <summary>A table with the row of one node, and its note.</summary>
     public static string OfNode(NodeStatus node, StatusOverview overview) => Of([node], overview);
@@ -58,6 +59,16 @@ internal static class StatusText
             where note.Length > 0
             select TextTable.Wrap(FailureText.OneLine($"{node.Node}: {note}")));
         return Table(nodes, overview) + (notes.Length == 0 ? "" : "\n" + notes);
+    }
+
+    private static string ReadMode(StatusOverview overview)
+    {
+        if (overview.ReadsByMajority) return "\nread-mode = majority is in force: no node uses read leases\n";
+        var others = overview.Nodes.Where(node => node.Figures is not { ReadsByMajority: true })
+            .Select(node => node.Node + (node.Figures is null ? " has not reported its mode" : " uses read leases"))
+            .ToList();
+        return others.Count == overview.Nodes.Count ? "" : "\n" + TextTable.Wrap(
+            FailureText.OneLine($"read-mode = majority needs all nodes, but {string.Join(", and ", others)}"));
     }
 
     private static string Table(NodeStatus[] nodes, StatusOverview overview)
@@ -110,6 +121,9 @@ internal static class StatusText
             overview.StandingOf(n) == NodeStanding.Learner ? Progress(n, overview) : null,
             n.Outside == OutsideReason.Observer ? null : Serving(n),
             overview.ReasonOf(n),
+            n is { Mode: not NodeMode.Zombie, Figures.SlowMajority: > 0 and var time }
+                ? $"a majority takes {time} ms to respond, so its timeouts are longer"
+                : null,
             Archive(n, overview),
         ];
         return string.Join("; ", parts.Where(part => !string.IsNullOrEmpty(part)));

@@ -63,6 +63,9 @@ internal sealed record ChaosOptions
     /// <summary>Whether the journals keep only a few seconds of writes.</summary>
     public bool ShortJournal { get; init; }
 
+    /// <summary>Whether the nodes use no read leases.</summary>
+    public bool NoLeases { get; init; }
+
     /// <summary>The users of etcd's clients, one for each worker of a process.</summary>
     public string[] EtcdUsers => Auth ? [.. Enumerable.Range(1, Workers).Select(n => $"user{n}")] : [];
 

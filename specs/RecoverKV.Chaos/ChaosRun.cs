@@ -55,6 +55,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
         await using var archive = new ArchiveDrill(_folder, network);
         var settings = (options.ShortJournal ? ForgetsSoon : Logged)
+            + (options.NoLeases ? "\nread-mode = majority\n" : "")
             + (options.Archive ? await archive.PrepareAsync(options.Time) : "");
         await using var cluster = await ChaosCluster.StartAsync(
             options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside);

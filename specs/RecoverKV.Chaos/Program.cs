@@ -38,7 +38,7 @@ internal static partial class Program
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
             Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder, Results,
-            Archive, ShortJournal,
+            Archive, ShortJournal, NoLeases,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
@@ -140,6 +140,7 @@ internal static partial class Program
             Auth = parsed.GetValue(Auth),
             Archive = parsed.GetValue(Archive),
             ShortJournal = parsed.GetValue(ShortJournal),
+            NoLeases = parsed.GetValue(NoLeases),
             Kinds = kinds,
         };
         return RunAsync(parsed, options, cancellation);

@@ -93,6 +93,11 @@ internal static partial class Program
         Description = "Journals are truncated every few seconds, so that faults meet checkpoints and state transfers."
     };
 
+    private static readonly Option<bool> NoLeases = new("--no-leases")
+    {
+        Description = "The nodes have read-mode = majority.",
+    };
+
     private static readonly Option<bool> Auth = new("--auth")
     {
         Description = "Authentication is enabled, and each etcd worker is another user. Implies --tls."

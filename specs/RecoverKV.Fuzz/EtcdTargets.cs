@@ -54,12 +54,13 @@ internal static class EtcdTargets
     {
         using var stream = new PiecewiseStream(body);
         var http = new DefaultHttpContext { Request = { Body = stream, Headers = { GrpcEncoding = "gzip" } } };
-        var status = begin(http).RunAsync(async call =>
+        var rpc = begin(http);
+        var status = rpc.RunAsync(async call =>
         {
             await foreach (var request in call.ReadAllAsync<T>(default)) request.CalculateSize();
         }).GetAwaiter().GetResult();
         http.Request.BodyReader.Complete();
-        Budget.EndCall();
+        Budget.EndCall(rpc.Share!);
         if (Budget.Requests.Taken != 0) throw new InvalidDataException("The call has kept its reserved memory.");
         if (status.StatusCode != StatusCode.OK) throw new RpcException(status);
     }

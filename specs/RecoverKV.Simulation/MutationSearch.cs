@@ -47,7 +47,7 @@ internal static class MutationSearch
         InjectedBugs.CompactedTooFar,
         InjectedBugs.TransferWithoutTail,
         InjectedBugs.QuotaIgnored,
-        InjectedBugs.KeepAliveWithoutLease,
+        InjectedBugs.ReadModeIgnored,
         InjectedBugs.KeysOutliveLease,
         InjectedBugs.EndedLeasesKept,
         InjectedBugs.CompactedOutOfOrder,
@@ -75,7 +75,7 @@ internal static class MutationSearch
         InjectedBugs.ForwardedAsOther,
         InjectedBugs.LongLeaseNotAwaited,
         InjectedBugs.CampaignTimeFixed,
-        InjectedBugs.LeaseTimeFixed,
+        InjectedBugs.PatienceFixed,
     ];
 
     /// <returns>Null if no seed meets it.</returns>
@@ -140,10 +140,9 @@ internal static class MutationSearch
         InjectedBugs.QuotaIgnored => run.Options.MemoryQuota < long.MaxValue,
         InjectedBugs.PartialDeleteVisible => run.Options.DeletesPerStep < run.Keys,
         InjectedBugs.LeaseAgesIgnored or InjectedBugs.EndedLeasesKept => run.Coordination.Leases,
-        InjectedBugs.KeepAliveWithoutLease => run.Coordination.Leases
-            && IsFrequent(Faults.Succession | Faults.Partition | Faults.Pause | Faults.MailboxStall, run),
+        InjectedBugs.ReadModeIgnored => run.HasWildClocks,
         InjectedBugs.CampaignTimeFixed => run.LastingDelays.Sync > run.Options.Lease,
-        InjectedBugs.LeaseTimeFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
+        InjectedBugs.PatienceFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
         _ => true,
     };
 

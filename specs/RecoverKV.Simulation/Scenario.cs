@@ -22,8 +22,16 @@ public sealed record Scenario
     /// changing members.</summary>
     public bool HasFronts => Seed % 16 == 0 || Seed % 32 is >= 18 and <= 23;
 
-    /// <summary>Whether some processes use only long leases and never rest, as those of 0.3.0 do.</summary>
+    /// <summary>Whether some processes use only long leases and never rest, as those of 0.3.0 do, or confirm no
+    /// reads, as those of 0.4.0.</summary>
     public bool HasOlderNodes => new Prng(Seed ^ 0x01DE).Chance(0.2);
+
+    /// <summary>The chance that a process takes no read leases.</summary>
+    public double MajorityReaders { get; init; }
+
+    /// <summary>Whether clocks stop and jump, which needs a cluster without read leases.</summary>
+    public bool HasWildClocks => MajorityReaders == 1 && Faults is not (Faults.None or Faults.SlowNode)
+        && new Prng(Seed ^ 0xC10C).Chance(0.7);
 
     /// <summary>Whether only a majority is healed at first; see <see cref="Cluster.LastingFaults"/>.</summary>
     public bool HasLastingFaults =>
@@ -226,6 +234,7 @@ public sealed record Scenario
             MaxDiskDelay = TimeSpan.FromMilliseconds(random.OneOf(0.5, 5, 30)),
             MaxMailboxDelay = maxDelay * new Prng(seed ^ 0x3A11).OneOf(0, 0.01, 0.01, 0.1, 0.5),
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
+            MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 0, 0, 0, 0.5, 1, 1),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),
             Options = new ProtocolOptions

@@ -116,6 +116,7 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         + $"{total.Unknown} given up, {total.Retries} retries, {total.Committed} committed | "
         + $"{total.Faults.Values.Sum()} faults, {total.StartedOver} started over, {total.Checkpoints} checkpoints, "
         + $"{total.Forgotten} facts forgotten, {total.Transfers} transfers, "
+        + $"longest fail-over {total.LongestFailOver:F1} timeouts, "
         + $"{total.Views} views, {total.JournalReads} journal reads, {total.MessagesLost} messages lost, "
         + $"{total.Undecided} undecided | {Rates(total, elapsed)}, "
         + $"{total.Simulated / elapsed:F0} simulated hours per hour";

@@ -27,6 +27,9 @@ public sealed class Statistics
     /// <summary>Faults that were injected, by kind.</summary>
     public Dictionary<Faults, long> Faults { get; } = [];
 
+    /// <summary>As a multiple of the longest timeout; see <see cref="Cluster.FailOver"/>.</summary>
+    public double LongestFailOver { get; set; }
+
     public long Views { get; set; }
 
     public long MessagesLost { get; set; }
@@ -57,6 +60,7 @@ public sealed class Statistics
         MemberChanges += other.MemberChanges;
         UserAnswers += other.UserAnswers;
         foreach (var (kind, count) in other.Faults) CountFault(kind, count);
+        LongestFailOver = Math.Max(LongestFailOver, other.LongestFailOver);
         Views += other.Views;
         MessagesLost += other.MessagesLost;
         JournalReads += other.JournalReads;

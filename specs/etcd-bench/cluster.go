@@ -83,6 +83,9 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	}
 	config := fmt.Sprintf(`recoverkv { node = n%d, %s, data = %q, secret = "only for this benchmark"
 		etcd { enabled = on, port = %d } }`, i, peers, data, c.port+i)
+	if c.name == "majority" {
+		config += "\nrecoverkv.read-mode = majority"
+	}
 	if c.settings != nil {
 		config += fmt.Sprintf("\nrecoverkv { %s }", c.settings(i))
 	}

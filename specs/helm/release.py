@@ -79,6 +79,8 @@ class Release:
         pod = self.pod(0)
         admin = ("--cert", "/tls/admin.pem", "--key", "/tls/admin.key") if "tls" in pod.volumes else ()
         done = pod.run("recoverkv", *arguments, *admin, "--timeout", "60")
+        if arguments in (("status",), ("status", "--json")) and done.returncode == 1:
+            return done.stdout  # The cluster takes no writes at the moment.
         assert done.returncode == 0, f"{arguments} exited with {done.returncode}:\n{done.stdout}{done.stderr}"
         return done.stdout
 

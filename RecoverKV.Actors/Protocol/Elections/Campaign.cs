@@ -15,9 +15,6 @@ internal sealed record ElectionPurpose(
 {
     /// <summary>The nodes that were wanted in the first attempt. Later attempts leave out those that failed.</summary>
     public NodeId[] FirstWanted { get; } = Wanted ?? [];
-
-    /// <summary>R5: the lease time that the sequencer has found to fit its heartbeat rounds, if any.</summary>
-    public TimeSpan? Lease { get; init; }
 }
 
 /// <summary>
@@ -30,6 +27,11 @@ internal sealed class Campaign(
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
+
+    // A view that is known to have outlasted the read leases of those before it. Only such a view is handed over.
+    private readonly Epoch _openView =
+        context.Now >= leadership.Status?.OpensAt ? leadership.LedEpoch : purpose.Handover;
+
     private readonly Dictionary<MemberId, Promise> _promises = [];
     private readonly HashSet<MemberId> _lostData = [];
     private readonly Dictionary<MemberId, Uid> _synchronized = [];
@@ -66,7 +68,10 @@ internal sealed class Campaign(
     /// <summary>The highest committed uid that any promise reports.</summary>
     public Uid Committed => _promises.Values.Max(promise => promise.Committed);
 
-    /// <summary>The newest view among the promises; null until they suffice.</summary>
+    /// <summary>The newest view among the promises so far.</summary>
+    public View? Newest => _promises.Values.MaxBy(promise => promise.View.Epoch)?.View;
+
+    /// <summary>The same; null until they suffice.</summary>
     public View? Base => _synchronize?.Base;
 
     /// <summary>Whether it waits for a majority to match the donor's log.</summary>
@@ -97,6 +102,10 @@ internal sealed class Campaign(
     /// <summary>For how long it has been running.</summary>
     public TimeSpan Age => context.Now - _startedAt;
 
+    /// <summary>Whether it has heard nobody for a while. It may be waiting out their pauses, but must not keep them
+    /// from electing another node.</summary>
+    public bool IsUnanswered => context.Now - Times.Max(_progressAt, delay.RepliedAt) > 3 * _options.Lease;
+
     private int Majority => _members.Length / 2 + 1;
 
     /// <summary>Time has passed: checks the timeouts, and repeats unanswered requests.</summary>
@@ -111,7 +120,7 @@ internal sealed class Campaign(
         if (context.Now - _progressAt > limit && !delay.WasPaused) (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
         else if (_view is null) CreateView();
-        if (Failure is null && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
+        if (Failure is null && !IsUnanswered && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
     }
 
     /// <summary>A replica has promised the epoch.</summary>
@@ -160,7 +169,7 @@ internal sealed class Campaign(
     private void ChooseDonor()
     {
         if (!_promises.ContainsKey(context.Self)) return;
-        var newest = _promises.Values.MaxBy(promise => promise.View.Epoch)!.View;
+        var newest = Newest!;
         if (newest.Epoch == Epoch.Zero)
         {
             // The first view needs all configured nodes, and records their incarnations.
@@ -255,8 +264,13 @@ internal sealed class Campaign(
 
     // R11: a wanted node's new incarnation takes the place of its old one.
     private MemberId CurrentIncarnation(MemberId member) => Purpose.Wanted?.Contains(member.Node) == true
-        ? _promises.Keys.FirstOrDefault(other => other.Node == member.Node && other != member, member)
+        ? _promises.Keys.FirstOrDefault(other => other.Node == member.Node && other != member && MayAdmit(other), member)
         : member;
+
+    // Without a roster the view is not joint. The old incarnation must then have stopped before the promises were made,
+    // or it may have helped to elect another sequencer since.
+    private bool MayAdmit(MemberId incarnation) =>
+        _roster is not null || leadership.HasLed(incarnation) || context.HasBug(InjectedBugs.LateIncarnationAdmitted);
 
     private void BeginSynchronizing(Synchronize synchronize)
     {
@@ -300,15 +314,10 @@ internal sealed class Campaign(
     // of all that may hold a lease.
     private TimeSpan LeaseTimeAfter(View previous)
     {
-        // This campaign has taken two round trips, which bounds a measurement that a late message has spoiled.
-        var measured = LeaseFit.RoundTrips * delay.RoundTripUpTo(Age / 2);
-        var wanted = context.HasBug(InjectedBugs.LeaseTimeFixed)
-            ? _options.Lease
-            : Times.Max(_options.Lease, Times.Max(measured, Purpose.Lease));
-        var mayShorten = ContinuesTenure
-            ? Purpose.Lease is not null && previous.Epoch == leadership.LedEpoch
-                && previous.Members.Where(previous.IsInSync).All(CanVote)
-            : Purpose.Handover == Epoch.Zero;
+        var wanted = _options.Lease + (context.HasBug(InjectedBugs.LeaseTimeStretched) ? context.Slack : default);
+        var mayShorten = (!ContinuesTenure && Purpose.Handover == Epoch.Zero)
+            || (previous.Epoch == _openView && previous.Members.Where(previous.IsInSync).All(CanVote))
+            || context.HasBug(InjectedBugs.LongerLeaseCutShort);
         return mayShorten ? wanted : Times.Max(wanted, log.LeaseTimeOf(previous));
     }
 

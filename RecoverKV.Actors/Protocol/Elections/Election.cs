@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.Protocol;
 /// thread-safe.</summary>
 internal sealed class Election(
     ProtocolContext context, ServiceState service, ReplicaLog log, ElectionTimer timer, Diagnostics diagnostics,
-    Leadership leadership, Voter voter, QuorumDelay delay, ShortLeaseGrants grants, Rest rest)
+    Leadership leadership, Voter voter, QuorumDelay delay, ReadLease lease, ShortLeaseGrants grants, Rest rest)
 {
     private readonly ProtocolOptions _options = context.Options;
 
@@ -44,6 +44,9 @@ internal sealed class Election(
         ? TimeSpan.Zero
         : Times.Min((context.Now - timer.LastHeartbeat) / 8, _options.Lease);
 
+    private bool IsViewSlow => !rest.CoversSilenceAt(context.Now) && (context.Slack > TimeSpan.Zero
+        || (lease.IsEchoLate && context.Now - timer.LastHeartbeat < log.LeaseTime / 4));
+
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
     // A canvass may go by this view or the accepted one, because a shown view may have no effect on an election. A
@@ -67,7 +70,7 @@ internal sealed class Election(
             (_canvass, _failedAt) = (null, context.Now);
             if (!leadership.IsLeading)
             {
-                diagnostics.NoteFailedCanvass(canvass.Responded, canvass.WouldPromise);
+                diagnostics.NoteNoQuorum(Newest, canvass.Responded, canvass.WouldPromise);
                 timer.RetryWithin(_options.ElectionJitter + BackOff);
             }
         }
@@ -105,7 +108,7 @@ internal sealed class Election(
     {
         if (_canvass?.Purpose.Handover == Epoch.Zero) _canvass = null;
         _failures = default;
-        timer.Reset();
+        timer.SequencerHeard();
     }
 
     /// <summary>Stops leading or campaigning.</summary>
@@ -203,7 +206,8 @@ internal sealed class Election(
     {
         if (_campaign is { } campaign)
         {
-            if (campaign.Age >= _options.ResendInterval) delay.Ping(Nodes, campaign.Epoch, _options.ResendInterval);
+            if (campaign.Age >= _options.ResendInterval || context.Slack > TimeSpan.Zero)
+                delay.Ping(Nodes, campaign.IsUnanswered ? Epoch.Zero : campaign.Epoch, _options.ResendInterval);
             return;
         }
 
@@ -212,6 +216,7 @@ internal sealed class Election(
             : context.Now - timer.LastHeartbeat > 1.5 * log.LeaseTime && !rest.CoversSilenceAt(context.Now)
                 && (log.HasView ? IsCandidate : !voter.RefusesFirstView);
         if (isLate) delay.Ping(Nodes, Epoch.Zero, _options.ResendInterval + BackOff);
+        else if (IsViewSlow) delay.Ping(Nodes, Epoch.Zero, _options.Lease / 2);
     }
 
     private bool IsEnough(HashSet<MemberId> voters, ElectionPurpose purpose)
@@ -275,7 +280,8 @@ internal sealed class Election(
         diagnostics.NoteFailedCampaign(campaign);
         if (campaign.HasTimedOut) _failures = _failures.With(campaign);
         // The three phases of a campaign and its timeout take up to eight responses.
-        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * delay.Proven))
+        var response = Times.Min(delay.Proven, delay.WithSync);
+        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * response))
         {
             // One member's trouble does not end the tenure. Try again without those that did not respond, and without
             // a change of the membership, which will be asked for again. If the chosen members failed to synchronize,
@@ -293,7 +299,6 @@ internal sealed class Election(
         // because it is not a member (R15) or may not reach the right ones.
         var yields = campaign.IsOfNonMember
             || (campaign.HasTimedOut && _failures.EndsTurn && log.View.Members.Length > 1);
-        var pause = yields ? 4 * (log.LeaseTime + delay.RoundTrip) : TimeSpan.Zero;
-        timer.RetryWithin(_options.CampaignTimeout / 2, after: pause);
+        timer.RetryWithin(_options.CampaignTimeout / 2, pauses: yields ? 4 : 0);
     }
 }

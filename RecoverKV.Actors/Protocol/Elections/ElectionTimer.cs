@@ -13,6 +13,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
 
     // How many round trips are added, because the configured jitter cannot separate distant candidates.
     private double _roundTrips;
+    private bool _followsSequencer;
 
     /// <summary>When this replica last acknowledged a heartbeat or accepted a view, or an earlier process may
     /// have.</summary>
@@ -21,9 +22,10 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     /// <summary>Whether read leases may still run that this replica helped to grant.</summary>
     public bool IsBound => context.Now - LastHeartbeat < log.LeaseTime;
 
-    /// <summary>Whether it is this replica's turn to canvass.</summary>
-    public bool IsDue =>
-        context.Now >= _dueAt && !delay.WasPaused && context.Now >= _dueAt + _roundTrips * delay.RoundTrip;
+    /// <summary>Whether it is this replica's turn to canvass. Pauses that ended a lease time ago do not excuse the
+    /// silence of a sequencer.</summary>
+    public bool IsDue => context.Now >= _dueAt && !delay.WasPaused && context.Now >= _dueAt
+        + _roundTrips * (_followsSequencer && delay.SincePause >= log.LeaseTime ? delay.Network : delay.RoundTrip);
 
     /// <summary>Whether the candidate that has this replica's promise is still at work.</summary>
     public bool HasLiveCandidateAt(TimeSpan now) =>
@@ -34,6 +36,13 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     {
         _candidateHeardAt = context.Now;
         Reset();
+    }
+
+    /// <summary>The sequencer has sent a heartbeat, so its campaign is over.</summary>
+    public void SequencerHeard()
+    {
+        Reset();
+        (_candidateHeardAt, _followsSequencer) = (Times.Never, true);
     }
 
     /// <summary>The replica starts.</summary>
@@ -65,11 +74,11 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
         if (log.HasView && !log.IsInSync) _dueAt += nodes.Length * _options.ElectionRankDelay + _options.ResendInterval;
     }
 
-    /// <summary>Becomes due after a pause and a random part of this time.</summary>
-    public void RetryWithin(TimeSpan time, TimeSpan after = default)
+    /// <summary>Becomes due after a random part of this time, and so many lease times and round trips.</summary>
+    public void RetryWithin(TimeSpan time, int pauses = 0)
     {
         var share = _random.NextUnit();
-        _dueAt = context.Now + after + TimeSpan.FromTicks((long)(share * time.Ticks));
-        _roundTrips = 1 + share * context.Nodes.Length;
+        _dueAt = context.Now + pauses * log.LeaseTime + TimeSpan.FromTicks((long)(share * time.Ticks));
+        (_roundTrips, _followsSequencer) = (1 + pauses + share * context.Nodes.Length, false);
     }
 }

@@ -1,11 +1,15 @@
 namespace RecoverKV.Actors.Protocol.Elections;
 
 /// <summary>
-/// R1: how slow the fastest majority is. A replica pings all nodes while an election takes unusually long, and the
-/// election's time limits grow by the result. A node that does not respond adds nothing. Not thread-safe.
+/// R1: how slow the fastest majority is. A replica pings all nodes while an election or its echoes take unusually
+/// long, and its time limits grow by the result. Each reply replaces the last one, and a node that does not respond
+/// adds nothing. Not thread-safe.
 /// </summary>
 internal sealed class QuorumDelay(ProtocolContext context, Journal journal, ReplicaLog log)
 {
+    // An echo is two round trips old when it arrives, and three before the next one does.
+    private const int RoundTripsOfPatience = 5;
+
     private readonly Dictionary<NodeId, (ProbeReply Reply, TimeSpan At)> _replies = [];
     private NodeId[] _pinged = [];
     private TimeSpan _pingedAt = Times.Never;
@@ -14,10 +18,13 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     private TimeSpan _recurringPause;
 
     /// <summary>The time for a response from memory.</summary>
-    public TimeSpan RoundTrip => RoundTripUpTo(TimeSpan.MaxValue);
+    public TimeSpan RoundTrip => OwnPause + OfQuorum(static reply => reply.Pause);
+
+    /// <summary>The same without recurring pauses.</summary>
+    public TimeSpan Network => OfQuorum(static _ => TimeSpan.Zero);
 
     /// <summary>The time for a response that needs a sync.</summary>
-    public TimeSpan WithSync => OfQuorum(TimeSpan.MaxValue, withSync: true);
+    public TimeSpan WithSync => OwnPause + OfQuorum(static reply => reply.Pause + reply.Sync);
 
     /// <summary>What a response with a sync is known to take: a round trip and this replica's last sync.</summary>
     public TimeSpan Proven => RoundTrip + journal.LastSyncTime;
@@ -26,10 +33,18 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     public bool WasPaused => context.Now - _lastPause.End < context.Options.HeartbeatInterval / 2
         && _recurringPause == TimeSpan.Zero;
 
-    private TimeSpan OwnPause => RecursAt(context.Now, _recurringPause);
+    /// <summary>For how long this process has been running without a pause.</summary>
+    public TimeSpan SincePause => context.Now - _lastPause.End;
 
-    /// <summary>The same as <see cref="RoundTrip"/>, given a bound for the network's part.</summary>
-    public TimeSpan RoundTripUpTo(TimeSpan network) => OfQuorum(network, withSync: false);
+    /// <summary>When another node last replied.</summary>
+    public TimeSpan RepliedAt { get; private set; } = Times.Never;
+
+    /// <summary>The members that have just reported a slow or hanging sync.</summary>
+    public NodeId[] SlowDisks => [.. _pinged.Where(node => log.View.HasMember(node)
+        && _replies.GetValueOrDefault(node) is ({ } reply, var at) && reply.Sync > context.Options.Window
+        && context.Now - at < 2 * context.Options.Lease)];
+
+    private TimeSpan OwnPause => RecursAt(context.Now, _recurringPause);
 
     /// <summary>Notices the pauses of this process. A host ticks an idle replica twice per lease time.</summary>
     public void Tick(bool isResting)
@@ -41,6 +56,10 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
         }
 
         _tickedAt = isResting ? null : context.Now;
+        var roundTrip = RoundTrip;
+        context.FetchTimeout = context.Options.FetchTimeout + 2 * roundTrip;
+        if (!context.HasBug(InjectedBugs.PatienceFixed))
+            context.Slack = Times.Max(TimeSpan.Zero, RoundTripsOfPatience * roundTrip - log.LeaseTime);
     }
 
     /// <summary>Pings the nodes, at most once in an interval.</summary>
@@ -65,6 +84,7 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     public void OnReply(NodeId from, ProbeReply reply)
     {
         if (reply.Clock == TimeSpan.Zero || reply.Clock > _pingedAt || !_pinged.Contains(from)) return;
+        if (from != context.Self.Node) RepliedAt = context.Now;
         // A reply that has overtaken many others would expire before the next newer one arrives.
         if (!_replies.TryGetValue(from, out var last) || reply.Clock > last.Reply.Clock
             || context.Now - last.At > context.Options.Lease)
@@ -75,14 +95,11 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     private TimeSpan RecursAt(TimeSpan now, TimeSpan pause) =>
         now - _lastPause.End < Times.Min(pause, 3 * context.Options.Lease) ? pause : TimeSpan.Zero;
 
-    private TimeSpan OfQuorum(TimeSpan network, bool withSync)
-    {
-        // The results are used only while they are kept up to date.
-        var own = OwnPause;
-        return context.Now - _pingedAt > 2 * (context.Options.Lease + own) ? own : own + Measure(network, withSync);
-    }
+    // The results are used only while they are kept up to date.
+    private TimeSpan OfQuorum(Func<ProbeReply, TimeSpan> extra) =>
+        context.Now - _pingedAt > 2 * (context.Options.Lease + OwnPause) ? TimeSpan.Zero : Measure(extra);
 
-    private TimeSpan Measure(TimeSpan network, bool withSync)
+    private TimeSpan Measure(Func<ProbeReply, TimeSpan> extra)
     {
         var view = log.View;
         // The first view needs all nodes.
@@ -97,7 +114,7 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
 
         TimeSpan? DelayOf(NodeId node) => _replies.GetValueOrDefault(node) is ({ } reply, var at)
             && context.Now - at < 2 * (context.Options.Lease + reply.Pause + OwnPause)
-                ? Times.Min(at - reply.Clock, network) + reply.Pause + (withSync ? reply.Sync : TimeSpan.Zero)
+                ? at - reply.Clock + extra(reply)
                 : null;
     }
 }

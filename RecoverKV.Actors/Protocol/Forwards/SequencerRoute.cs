@@ -13,7 +13,7 @@ internal sealed class SequencerRoute(ProtocolContext context, ReplicaLog log)
     private SplitMix64 _ids = new(context.Options.Seed ^ (ulong)context.Options.Run);
 
     /// <summary>Whether to send now. A write that is held back can still fail with a known outcome.</summary>
-    public bool IsOpen => context.Now - _heardAt < log.LeaseTime;
+    public bool IsOpen => context.Now - _heardAt < log.Patience;
 
     public bool IsLocal => _node == context.Self.Node;
 

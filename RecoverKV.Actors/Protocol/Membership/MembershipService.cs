@@ -21,8 +21,8 @@ internal sealed class MembershipService(
     public MembershipVerdict Handle(MembershipRequest request)
     {
         if (!leadership.HasSequencer || service.IsLeaving) return new(MembershipStatus.NotSequencer);
-        // With a read lease, no newer view can be active.
-        if (!leadership.IsLeading || !lease.IsValid) return Wait("the sequencer is waiting for a majority");
+        // The host has admitted the request like a linearizable read, so no newer view was active when it arrived.
+        if (!leadership.IsLeading || !lease.IsAlive) return Wait("the sequencer is waiting for a majority");
         // A list has to wait too, because it would not show a previous member that is still needed.
         if (log.View.IsJoint) return Wait("a membership change is in progress");
         if (request.Action == MembershipAction.List) return Done;

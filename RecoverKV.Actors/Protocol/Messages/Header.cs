@@ -52,7 +52,7 @@ public readonly record struct Header(
         InstallView { View.Roster: { } roster } => roster.PeerVersion,
         Promise { View.Roster: { } roster } => roster.PeerVersion,
         Synchronize { Base.Roster: { } roster } => roster.PeerVersion,
-        ReadIndexRequest or ReadIndexReply or Probe or ProbeReply => ReadIndexVersion,
+        ReadIndexRequest or ReadIndexReply or Probe or ProbeReply or Confirm or ConfirmReply => ReadIndexVersion,
         Forward or ForwardReply => ForwardVersion,
         _ => OldestVersion,
     };

@@ -12,8 +12,10 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     {
         if (!parts.Identity.Accepts(header, message)) return;
         if (!_log.HasGap) parts.Isolation.Reached();
-        if (message is Append or Forward or ReadIndexRequest) parts.Rest.Called();
+        if (message is Append or Forward or ReadIndexRequest or Confirm) parts.Rest.Called();
         else if (message is not (Heartbeat or HeartbeatAck)) parts.Rest.Wake();
+        if (PromiseIn(message) > _log.View.Epoch && !context.HasBug(InjectedBugs.HigherEpochIgnored))
+            parts.Lease.Doubt();
         if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
         else Dispatch(header.From, header.Cluster, message);
     }
@@ -46,7 +48,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 }
 
                 parts.Follower.OnOwn(replicate.Message);
-                if (replicate.Message is Heartbeat heartbeat) parts.Forwarding.OnHeartbeat(heartbeat);
+                if (replicate.Message is Heartbeat heartbeat) AfterHeartbeat(heartbeat);
                 parts.Grants.ServeWaiting();
                 break;
             case SequencerOutput.Status status:
@@ -54,17 +56,23 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 _leadership.OnStatus(status);
                 break;
             case SequencerOutput.ChangeView change:
-                parts.Election.Canvass(new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay)
-                {
-                    Change = change.Membership,
-                    Lease = change.Lease,
-                });
+                parts.Election.Canvass(
+                    new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay, Change: change.Membership));
                 break;
             case SequencerOutput.ProposalDropped dropped: parts.Upkeep.OnProposalDropped(dropped.Number); break;
             case SequencerOutput.DigestAgreed agreed: parts.Follower.CheckDigest(agreed.Mark); break;
             case SequencerOutput.DigestsDiffer differ: parts.Diagnostics.NoteDigestsDiffer(differ.Text); break;
         }
     }
+
+    // An epoch that some replica has promised.
+    private static Epoch PromiseIn(PeerMessage message) => message switch
+    {
+        Canvass m => m.View,
+        CanvassReply m => m.Promised,
+        Refuse m => m.Promised,
+        _ => message.Epoch,
+    };
 
     private void Dispatch(MemberId from, Guid cluster, PeerMessage message)
     {
@@ -77,6 +85,11 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
             case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
             case Refuse m: parts.Election.OnRefuse(from, m); return;
+            case Confirm m: context.Send(from.Node, new ConfirmReply(_log.Promised.Epoch, m.Run, m.Number)); return;
+            case ConfirmReply m:
+                parts.ReadIndex.OnReply(from, m);
+                parts.Reads.OnReadIndex();
+                return;
             case Probe { Number: 0 } m: OnPing(from.Node, m); return;
             case ProbeReply { Number: 0 } m: parts.Delay.OnReply(from.Node, m); return;
             case Probe m: parts.Survey.OnProbe(from.Node, m); return;
@@ -105,10 +118,13 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Commit m when IsFromSequencer(from, m): parts.Follower.LearnCommitted(m.Committed); break;
             case Heartbeat m when IsFromSequencer(from, m):
                 parts.Follower.OnHeartbeat(m);
-                parts.Forwarding.OnHeartbeat(m);
+                AfterHeartbeat(m);
                 break;
             case ReadIndexRequest m: parts.Grants.OnRequest(from, m); break;
-            case ReadIndexReply m: parts.Reads.OnReadIndex(m); break;
+            case ReadIndexReply m:
+                parts.ReadIndex.OnReply(m);
+                parts.Reads.OnReadIndex();
+                break;
             case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;
             case Synchronize m: parts.Voter.OnSynchronize(from, m); break;
             case InstallView m: parts.Voter.OnInstallView(from, m.View); break;
@@ -117,6 +133,13 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Handover m: parts.Election.OnHandover(from, m); break;
             case TailLost m: parts.Recovery.OnTailLost(m); break;
         }
+    }
+
+    private void AfterHeartbeat(Heartbeat heartbeat)
+    {
+        parts.Forwarding.OnHeartbeat(heartbeat);
+        parts.ReadIndex.OnEcho(heartbeat);
+        parts.Reads.OnReadIndex();
     }
 
     private void OnPing(NodeId from, Probe ping)

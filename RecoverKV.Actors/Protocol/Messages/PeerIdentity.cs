@@ -161,7 +161,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         Canvass m => m.View == Epoch.Zero,
         Promise m => m.View.Epoch == Epoch.Zero,
         CanvassReply or Refuse or HeartbeatAck or Appended or ViewWanted or AcceptedView or Fetch or Synchronized
-            or Leaving or Hello => true,
+            or Leaving or Hello or ConfirmReply => true,
         _ => false,
     };
 

@@ -190,6 +190,12 @@ internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid In
     public TimeSpan Lease { get; init; }
 }
 
+/// <summary>R5: which epoch have you promised? It travels as a ping that a node of 0.4.0 does not answer.</summary>
+internal sealed record Confirm(long Run, long Number) : PeerMessage(Epoch.Zero);
+
+/// <summary>R5: the sender had promised nothing above <paramref name="Epoch"/> when the request arrived.</summary>
+internal sealed record ConfirmReply(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch);
+
 /// <summary>R8: stands for a write in a <see cref="LeadSurvey"/>. With the number 0 it is a ping (R1), which is
 /// answered at once, and whose epoch is that of the sender's campaign, or zero.</summary>
 internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch)

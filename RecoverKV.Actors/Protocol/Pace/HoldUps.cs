@@ -46,11 +46,14 @@ internal sealed class HoldUps(ProtocolContext context)
 
     private TimeSpan MistakeTime => 300 * _options.Window;
 
-    /// <summary>Whether an in-sync member has held up a commit for too long: briefly if it is silent too, or for the
-    /// silence limit if only its disk is.</summary>
+    /// <summary>Whether an in-sync member has held up a commit for too long: at all if it is disconnected, briefly if
+    /// it is silent, or for the silence limit if only its disk is.</summary>
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
-        if (member.BehindSince is not { } since || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
+        if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
+        if (member.Round <= member.DisconnectedIn && member.UsesShortLease && member.Contiguous < view.Batches.Last)
+            return true;
+        if (member.BehindSince is not { } since) return false;
         if (context.Now - since > view.SilenceLimit + 3 * _majorityStep + TransitTime(view)) return true;
         // Writes would have to wait for a long lease anyway.
         if (!member.UsesShortLease) return false;
@@ -75,12 +78,11 @@ internal sealed class HoldUps(ProtocolContext context)
     /// <summary>This time has passed since the last call.</summary>
     public void Tick(LedView view, TimeSpan elapsed)
     {
-        if (_options.DropAfter == TimeSpan.Zero) return;
         var (now, held) = (context.Now, view.Followers.HeldByMajority);
         // After a pause of this process, acknowledgements may be waiting for it.
         var wasPaused = elapsed > 0.75 * Times.Max(_options.DropAfter, _options.HeartbeatInterval);
-        if (held > _majority.Held)
-            _majorityStep = Times.Max(0.75 * _majorityStep, now - Times.Max(_majority.Since, view.ActiveAt));
+        var step = Times.Min(now - Times.Max(_majority.Since, view.ActiveAt), _options.Window);
+        if (held > _majority.Held) _majorityStep = Times.Max(0.75 * _majorityStep, step);
         if (held > _majority.Held || held >= view.Batches.Last) _majority = (held, now);
         while (_turns.TryPeek(out var turn) && (wasPaused || now - turn > Recent)) _turns.Dequeue();
         foreach (var member in view.Followers.All)
@@ -90,7 +92,7 @@ internal sealed class HoldUps(ProtocolContext context)
             if (member.Run == 0 || member == view.Followers.Own || !view.View.HasMember(member.Member)) continue;
             if (!_records.TryGetValue(node, out var record) || record.Run != member.Run)
                 _records[node] = record = new Record(member.Run, now);
-            if (!wasPaused) Follow(view, member, record);
+            if (!wasPaused && _options.DropAfter > TimeSpan.Zero) Follow(view, member, record);
         }
     }
 

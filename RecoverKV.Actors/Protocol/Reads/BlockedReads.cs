@@ -62,10 +62,11 @@ internal sealed class BlockedReads(ProtocolOptions options)
         return blocked;
     }
 
-    private bool HasRoom(ICaller caller, long bytes) =>
-        _waiting.Count + _unindexed.Count < options.WaitingReads && _bytes + bytes <= options.WaitingReadBytes
-        && caller.Share.Reads < Share.Of(options.WaitingReads)
-        && caller.Share.ReadBytes + bytes <= Share.Of(options.WaitingReadBytes);
+    // Without a lease every read waits, so one that exceeds a share must get its turn.
+    private bool HasRoom(ICaller caller, long bytes) => IsEmpty
+        || (_waiting.Count + _unindexed.Count < options.WaitingReads && _bytes + bytes <= options.WaitingReadBytes
+            && caller.Share.Reads < Share.Of(options.WaitingReads)
+            && caller.Share.ReadBytes + bytes <= Share.Of(options.WaitingReadBytes));
 
     private bool Add(BlockedRead blocked, ReadPoint waitFor)
     {

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol.Reads;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R5: what a linearizable read waits for.</summary>
@@ -11,9 +13,10 @@ internal readonly record struct ReadPoint(Uid Uid, long Request = 0, Epoch InSyn
 }
 
 /// <summary>
-/// R5: linearizable reads without a read lease. Writes may be committed without such a replica, so it asks the
-/// sequencer's node up to which uid they may have been. One request serves all reads that arrived before it was sent,
-/// and gets an in-sync follower its next short lease. Not thread-safe.
+/// R5: linearizable reads without a read lease. Writes may be committed without such a replica. An in-sync one rules
+/// that out by <see cref="Confirmations"/>. Any other asks the sequencer's node up to which uid they may have been, and
+/// so does a follower that can expect a short lease. One request serves all reads that arrived before it was sent. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLease lease)
 {
@@ -23,6 +26,9 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     // The shortest time between two requests while one is in flight.
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(5);
 
+    private readonly Confirmations _confirmations = new(context, log);
+    private readonly Queue<(long Request, Action<bool> Then)> _waiting = new();
+
     // The numbers of the last request that was sent, and of the last one that a read waits for.
     private long _sent;
     private long _needed;
@@ -30,21 +36,37 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     private (long Request, Uid Index, Epoch Epoch) _reply;
     private TimeSpan _wanted = context.Options.ShortLease;
 
+    private bool AsksMajority => log.IsInSync && !lease.ExpectsGrant;
+
     /// <summary>What a read that arrives now waits for, on a replica that serves.</summary>
     /// <param name="inSync">The uid that it waits for on an in-sync replica.</param>
     public ReadPoint PointFor(Uid inSync)
     {
         if (lease.IsValid)
         {
-            if (lease.IsShort && lease.Left < _wanted / 2 && context.Now - _sentAt > _wanted / 4) Request();
+            if (lease.ExpectsGrant && lease.Left < _wanted / 2 && context.Now - _sentAt > _wanted / 4) Request();
             return new ReadPoint(inSync);
         }
 
-        var reuses = context.HasBug(InjectedBugs.EarlierReadIndexUsed) && _sent > _reply.Request;
-        _needed = reuses ? _sent : _sent + 1;
-        var point = new ReadPoint(inSync, _needed, log.IsInSync ? log.View.Epoch : Epoch.Zero);
-        Send();
-        return point;
+        return Resolve(new ReadPoint(inSync, NextRequest(), log.IsInSync ? log.View.Epoch : Epoch.Zero));
+    }
+
+    /// <summary>Runs the action, after those before it: with true once it is confirmed that no later view is active
+    /// now, whatever lease this replica has, or with false if it is no longer ALIVE.</summary>
+    public void WhenConfirmed(Action<bool> then)
+    {
+        _waiting.Enqueue((NextRequest(), then));
+        RunWaiting();
+    }
+
+    /// <summary>Runs the action right after those that wait now.</summary>
+    public void AfterWaiting(Action<bool> then) => _waiting.Enqueue((0, then));
+
+    /// <summary>Runs the actions whose outcome is known.</summary>
+    public void RunWaiting()
+    {
+        while (_waiting.TryPeek(out var next) && (next.Request <= _reply.Request || !lease.IsAlive))
+            _waiting.Dequeue().Then(lease.IsAlive);
     }
 
     /// <summary>The point with its uid, if its request or a later one has been answered.</summary>
@@ -74,11 +96,49 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
         _wanted = Times.Max(context.Options.ShortLease, needed);
     }
 
+    /// <summary>Takes a member's reply.</summary>
+    public void OnReply(MemberId from, ConfirmReply reply)
+    {
+        if (!lease.IsAlive) return;
+        _confirmations.OnReply(from, reply);
+        TakeConfirmation();
+    }
+
+    /// <inheritdoc cref="Confirmations.OnEcho"/>
+    public void OnEcho(Heartbeat heartbeat)
+    {
+        if (!lease.IsAlive || heartbeat.LeaseRun != context.Options.Run) return;
+        _confirmations.OnEcho(heartbeat.LeaseFrom);
+        TakeConfirmation();
+    }
+
+    // The request that covers what has arrived so far.
+    private long NextRequest()
+    {
+        var bug = AsksMajority ? InjectedBugs.EarlierConfirmationUsed : InjectedBugs.EarlierReadIndexUsed;
+        _needed = context.HasBug(bug) && _sent > _reply.Request ? _sent : _sent + 1;
+        Send();
+        return _needed;
+    }
+
+    private void TakeConfirmation()
+    {
+        if (_confirmations.Confirmed > _reply.Request)
+            _reply = (_confirmations.Confirmed, log.Contiguous, log.View.Epoch);
+    }
+
     private void Request()
     {
         _sentAt = context.Now;
+        if (AsksMajority)
+        {
+            _confirmations.Request(++_sent);
+            TakeConfirmation();
+            return;
+        }
+
         var request = new ReadIndexRequest(log.View.Epoch, context.Options.Run, ++_sent);
-        if (lease.IsShort && log.IsInSync) request = request with { Clock = context.Now, Lease = _wanted };
+        if (log.IsInSync) request = request with { Clock = context.Now, Lease = _wanted };
         context.Send(log.View.Sequencer, request);
     }
 }

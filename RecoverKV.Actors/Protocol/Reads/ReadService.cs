@@ -3,9 +3,9 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>R5: answers reads and scans from memory. A linearizable read needs the read lease, and waits for any write
-/// to its keys that may already be committed elsewhere. Outside the in-sync set it waits for the
-/// <see cref="ReadIndex"/> instead. Not thread-safe.</summary>
+/// <summary>R5: answers reads and scans from memory. A linearizable read under the read lease waits for any write
+/// to its keys that may already be committed elsewhere. Without the lease it also waits for the
+/// <see cref="ReadIndex"/>. Not thread-safe.</summary>
 internal sealed class ReadService(
     ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, ReadIndex index,
     Isolation isolation, BlockedReads waiting, WatchService watches)
@@ -52,10 +52,10 @@ internal sealed class ReadService(
         }
     }
 
-    /// <summary>The sequencer's node has sent a read index.</summary>
-    public void OnReadIndex(ReadIndexReply reply)
+    /// <summary>The <see cref="ReadIndex"/> may have a reply.</summary>
+    public void OnReadIndex()
     {
-        index.OnReply(reply);
+        index.RunWaiting();
         waiting.Resolve(index);
         ServeWaiting();
         index.Send();
@@ -65,13 +65,14 @@ internal sealed class ReadService(
     public void Tick()
     {
         if (!waiting.IsEmpty && !lease.Serves) RefuseWaiting();
-        index.Send();
+        OnReadIndex();
     }
 
     /// <summary>Gives up the read lease, and sends the waiting requests to another replica.</summary>
     public void EndLease()
     {
         lease.End();
+        index.RunWaiting();
         RefuseWaiting();
     }
 

@@ -5,29 +5,25 @@ namespace RecoverKV.Actors.Protocol.Reads;
 /// before this replica's own, so an election waits it out like that one. Only a view change within the tenure needs
 /// the record of them. Not thread-safe.
 /// </summary>
-internal sealed class ShortLeaseGrants(ProtocolContext context, ReplicaLog log, ReadLease lease)
+internal sealed class ShortLeaseGrants(ProtocolContext context, ReplicaLog log, ReadLease lease, ReadIndex index)
 {
     private readonly Dictionary<(MemberId Member, long Run), TimeSpan> _ends = [];
     private readonly Dictionary<NodeId, (MemberId From, ReadIndexRequest Request)> _waiting = [];
 
-    /// <summary>While this replica's lease is valid, all that is committed is on its disk.</summary>
+    /// <summary>While this replica's lease is valid or a majority confirms it, all that is committed is on its
+    /// disk.</summary>
     public void OnRequest(MemberId from, ReadIndexRequest request)
     {
         if (!log.View.Lists(from.Node)) return;
-        if (!lease.IsValid)
-        {
-            _waiting[from.Node] = (from, request);
-            return;
-        }
-
-        var reply = new ReadIndexReply(log.View.Epoch, request.Run, request.Number, log.Contiguous);
-        context.Send(from.Node, reply with { Clock = request.Clock, Lease = Grant(from, request) });
+        if (!lease.IsAlive) _waiting[from.Node] = (from, request);
+        else if (lease.IsValid || context.HasBug(InjectedBugs.ReadIndexNotConfirmed)) Reply(from, request);
+        else index.WhenConfirmed(isConfirmed => { if (isConfirmed) Reply(from, request); });
     }
 
-    /// <summary>A heartbeat may have renewed this replica's lease.</summary>
+    /// <summary>A heartbeat may have brought this replica into service.</summary>
     public void ServeWaiting()
     {
-        if (_waiting.Count == 0 || !lease.IsValid) return;
+        if (_waiting.Count == 0 || !lease.IsAlive) return;
         foreach (var (from, request) in _waiting.Values) OnRequest(from, request);
         _waiting.Clear();
     }
@@ -44,10 +40,16 @@ internal sealed class ShortLeaseGrants(ProtocolContext context, ReplicaLog log, 
         return context.HasBug(InjectedBugs.ShortLeaseNotAwaited) ? context.Now : latest;
     }
 
+    private void Reply(MemberId to, ReadIndexRequest request)
+    {
+        var reply = new ReadIndexReply(log.View.Epoch, request.Run, request.Number, log.Contiguous);
+        context.Send(to.Node, reply with { Clock = request.Clock, Lease = Grant(to, request) });
+    }
+
     private TimeSpan Grant(MemberId to, ReadIndexRequest request)
     {
         var view = log.View;
-        if (view.Sequencer != context.Self.Node || request.Epoch != view.Epoch || !view.IsInSync(to))
+        if (view.Sequencer != context.Self.Node || request.Epoch != view.Epoch || !view.IsInSync(to) || !lease.IsValid)
             return TimeSpan.Zero;
         var time = context.HasBug(InjectedBugs.ShortLeaseOutlastsGrantor)
             ? request.Lease

@@ -98,7 +98,8 @@ internal sealed class StateTransfer(
         if (transfer.IsGivenUp) _transfer = null;
         if (!isWritten)
         {
-            (_transfer, _partial, _notBefore) = (null, null, context.Now + _pauseTimeouts * context.FetchTimeout);
+            (_transfer, _partial) = (null, null);
+            _notBefore = context.Now + _pauseTimeouts * context.Options.FetchTimeout;
             _pauseTimeouts = Math.Min(2 * _pauseTimeouts, MaxPauseTimeouts);
             return;
         }

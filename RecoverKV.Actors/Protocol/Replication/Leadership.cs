@@ -11,13 +11,16 @@ namespace RecoverKV.Actors.Protocol;
 /// and ends with <see cref="Resign"/>.</remarks>
 internal sealed class Leadership(
     ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, PeerIdentity identity,
-    ReadLease lease, Action<SequencerInput> tell)
+    ReadLease lease, ReadIndex index, Action<SequencerInput> tell)
 {
+    private readonly Dictionary<NodeId, MemberId> _followers = [];
+
     // The epoch of the tenure's first view; null outside a tenure.
     private Epoch? _firstEpoch;
     private ReplicaStatus _reported;
     private StateSlice? _comparedSlice;
     private Uid _comparedAt;
+    private int _heldLookUps;
 
     /// <summary>Whether this node leads the accepted view.</summary>
     public bool IsLeading { get; private set; }
@@ -104,17 +107,34 @@ internal sealed class Leadership(
         if (!IsLeading && suspended.Epoch == LedEpoch) LastView = suspended;
     }
 
-    /// <summary>Answers the sequencer's question about writes.</summary>
-    public void OnLookUp(SequencerOutput.LookUp lookUp) => tell(new SequencerInput.LookedUp(
-        [.. lookUp.Requests.Select(request => new WriteLookup(AnswerTo(request), machine.SpaceFor(request)))],
-        TakeStatus()));
+    /// <summary>Answers the sequencer's questions about writes, in order. A denial counts as a read (R5).</summary>
+    public void OnLookUp(SequencerOutput.LookUp lookUp)
+    {
+        var (isFirst, hasLease) = (_heldLookUps++ == 0, lease.IsValid);
+        if (!hasLease && lookUp.Requests.Any(request => DenialOf(request) is not null)) index.WhenConfirmed(Answer);
+        else if (isFirst) Answer(hasLease);
+        else index.AfterWaiting(isAlive => Answer(isAlive && hasLease));
+
+        void Answer(bool mayDeny)
+        {
+            _heldLookUps--;
+            var results = lookUp.Requests.Select(request => new WriteLookup(
+                machine.AnswerTo(request) ?? (mayDeny ? DenialOf(request) : null), machine.SpaceFor(request)));
+            if (IsOfTenure(lookUp)) tell(new SequencerInput.LookedUp([.. results], TakeStatus()));
+        }
+    }
 
     /// <summary>Passes on an acknowledgement, or a member's notice that it is leaving, if this node leads its
     /// view.</summary>
     public void Forward(MemberId from, PeerMessage message)
     {
-        if (Leads(message.Epoch)) tell(new SequencerInput.FromMember(from, message));
+        if (!Leads(message.Epoch)) return;
+        if (message is HeartbeatAck) _followers[from.Node] = from;
+        tell(new SequencerInput.FromMember(from, message));
     }
+
+    /// <summary>R11: whether this incarnation has followed this node, and so ran before its current campaign.</summary>
+    public bool HasLed(MemberId replica) => _followers.GetValueOrDefault(replica.Node) == replica;
 
     /// <summary>R11: chooses the slice that the round after this one compares.</summary>
     public void ChooseSliceAfter(Heartbeat heartbeat, int idleRoundsPerSlice)
@@ -140,6 +160,12 @@ internal sealed class Leadership(
         if (IsLeading) tell(new SequencerInput.Wake());
     }
 
+    /// <inheritdoc cref="SequencerInput.Disconnected"/>
+    public void Disconnected(NodeId node)
+    {
+        if (IsLeading) tell(new SequencerInput.Disconnected(node));
+    }
+
     /// <summary>Sends the replica's status if it has changed.</summary>
     public void ReportStatus()
     {
@@ -150,13 +176,13 @@ internal sealed class Leadership(
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
         quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksHistory, service.IsLeaving,
-        machine.Access);
+        machine.Access, log.Patience - log.LeaseTime);
 
     // R16: a write is refused without a log entry only if a linearizable read would see the same users and roles.
-    private WriteAnswer? AnswerTo(WriteRequest request) => machine.AnswerTo(request)
-        ?? (machine.Access.IsEnabled && lease.IsValid && log.ExpectedAccessChange <= machine.Applied
+    private WriteAnswer? DenialOf(WriteRequest request) =>
+        machine.Access.IsEnabled && log.ExpectedAccessChange <= machine.Applied
             ? new AccessRules(machine.Access, request.Principal).Check(request)?.To(request)
-            : null);
+            : null;
 
     private StateSlice? NextSlice() => machine.IsPaused ? null : machine.SliceAfter(_comparedSlice);
 }

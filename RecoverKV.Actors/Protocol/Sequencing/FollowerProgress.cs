@@ -11,7 +11,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
 
     // R5: clock readings that have not been echoed yet. Without a majority none is, so their number is bounded.
     private const int MaxReadings = 256;
-    private readonly Queue<(long Run, TimeSpan Clock, TimeSpan ReceivedAt)> _readings = new();
+    private readonly Queue<(long Run, TimeSpan Clock, TimeSpan ReceivedAt, long Round)> _readings = new();
 
     // Process runs that were replaced by the current one during this view.
     private readonly HashSet<long> _earlierRuns = [];
@@ -77,6 +77,9 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>R8: since when it has lacked what a majority has, without any progress.</summary>
     public TimeSpan? BehindSince { get; set; }
 
+    /// <summary>R8: the heartbeat round in which its connection last ended.</summary>
+    public long? DisconnectedIn { get; set; }
+
     /// <summary>The sequencer has not listened for this time, which therefore is no silence.</summary>
     public void Excuse(TimeSpan now, TimeSpan time) =>
         (HeardAt, ProgressAt) = (Times.Min(now, HeardAt + time), Times.Min(now, ProgressAt + time));
@@ -112,7 +115,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
         {
             if (!believesAnyRun && (ack.Round <= Round || _earlierRuns.Contains(ack.Run))) return false;
             if (Run != 0) _earlierRuns.Add(Run);
-            (Run, HasLeft) = (ack.Run, false);
+            (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
 
         Round = Math.Max(Round, ack.Round);
@@ -130,19 +133,19 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
         return true;
     }
 
-    /// <summary>R5: a reading of its clock has arrived.</summary>
-    public void AddReading(TimeSpan now, long run, TimeSpan clock)
+    /// <summary>R5: a reading of its clock has arrived, after this round began.</summary>
+    public void AddReading(TimeSpan now, long round, long run, TimeSpan clock)
     {
-        _readings.Enqueue((run, clock, now));
-        if (_readings.Count > MaxReadings) _readings.Dequeue();
+        // The oldest ones stay, because a round may take any time.
+        if (_readings.Count < MaxReadings) _readings.Enqueue((run, clock, now, round));
     }
 
-    /// <summary>R5: echoes the latest reading that arrived no later than this time. Returns whether that is its first
+    /// <summary>R5: echoes the latest reading that arrived before this round began. Returns whether that is its first
     /// one, or the first after a gap.</summary>
-    public bool Grant(TimeSpan upTo, TimeSpan gap)
+    public bool Grant(long round, TimeSpan gap)
     {
         var before = GrantedAt ?? Times.Never;
-        while (_readings.TryPeek(out var reading) && reading.ReceivedAt <= upTo)
+        while (_readings.TryPeek(out var reading) && reading.Round < round)
         {
             _readings.Dequeue();
             (Echo, GrantedAt) = ((reading.Run, reading.Clock), reading.ReceivedAt);

@@ -34,7 +34,7 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     public void Send(LedView view, bool isQuiet)
     {
         if (view.Followers.Own.MayRest) view.Followers.ForgetSilent(2 * view.SilenceLimit);
-        var rests = isQuiet && context.Now >= _awakeUntil && view.Fit.Wanted is null;
+        var rests = isQuiet && context.Now >= _awakeUntil && context.Slack == TimeSpan.Zero;
         foreach (var follower in view.Followers.All) rests &= follower.MayRest && follower.Round == view.Grants.Round;
         if (IsResting) pace.SkipRound();
         IsResting = rests;

@@ -33,7 +33,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         if (!view.IsOpen || replica.IsLeaving || context.Now < _handoverEndsAt) return false;
         var wanted = new HashSet<NodeId>();
         var reserve = new List<FollowerProgress>();
-        var changes = false;
+        // R5: a longer lease time, as a node of 0.4.0 may have left, would delay the next election.
+        var changes = view.LeaseTime > _options.Lease && !context.HasBug(InjectedBugs.LeaseTimeStretched);
         foreach (var follower in view.Followers.All)
         {
             var node = follower.Member.Node;
@@ -60,11 +61,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             changes |= isNeeded != follower.IsInSync;
         }
 
-        if ((!changes && view.Fit.Wanted is null) || !IsMajority(view, wanted.Count)) return false;
-        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay))
-        {
-            Lease = view.Fit.Wanted,
-        });
+        if (!changes || !IsMajority(view, wanted.Count)) return false;
+        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay)));
         return true;
     }
 
@@ -119,8 +117,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         return true;
     }
 
-    /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble keeps its role without a
-    /// majority. If the others can hear it all the same, they need its silence to elect another one.</summary>
+    /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble or slow peers keeps its role
+    /// without a majority. If the others can hear it all the same, they need its silence to elect another.</summary>
     public bool ShouldKeepSilent(LedView view) =>
         (long)((context.Now - view.Grants.QuorumAt) / view.LeaseTime) % 6 >= 3;
 
@@ -128,7 +126,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     public string? ReasonToResign(LedView view, ReplicaStatus replica)
     {
         // A node whose disk accepts nothing can neither be elected again nor vote, so it keeps its role.
-        if (context.Now - view.Grants.QuorumAt > 2 * view.LeaseTime && replica.DiskTrouble is null)
+        if (context.Now - view.Grants.QuorumAt > 2 * (view.LeaseTime + context.Slack) && replica.DiskTrouble is null)
             return "it cannot reach a majority";
         var own = view.Followers.Own;
         if (!IsStalled(view, own, replica.DiskTrouble is not null) && !holdUps.IsHoldingUp(view, own)) return null;
@@ -168,9 +166,10 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     // The member responds, but its disk completes no write, so nothing is committed.
     private bool IsStalled(LedView view, FollowerProgress follower, bool hasReportedTrouble = false) =>
         follower.Contiguous < view.Batches.Last
-        && context.Now - follower.ProgressAt > (hasReportedTrouble
-            ? view.SilenceLimit
-            : Times.Max(StallFactor * view.SilenceLimit, 2 * view.Batches.CommitTime));
+        && (context.Now - follower.BehindSince > StallFactor * view.SilenceLimit
+            || context.Now - follower.ProgressAt > (hasReportedTrouble
+                ? view.SilenceLimit
+                : Times.Max(StallFactor * view.SilenceLimit, 2 * view.Batches.CommitTime)));
 
     // It lacks no more than what may be in flight. If the log no longer has those entries, it needs a state transfer
     // first; an attempt before that would fail and postpone the next one.

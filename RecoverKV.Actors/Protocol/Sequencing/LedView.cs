@@ -17,8 +17,7 @@ internal sealed class LedView
         (View, LeaseTime, ActiveAt, OpensAt) = (lead.View, lead.LeaseTime, context.Now, opensAt);
         Followers = new FollowerSet(context, View);
         Batches = new BatchPipeline(context, View, queue, Followers, committed);
-        Fit = new LeaseFit(context, LeaseTime);
-        Grants = new ReadLeaseGrants(context, View, Followers, Fit);
+        Grants = new ReadLeaseGrants(context, View, Followers, LeaseTime);
         Digests = new DigestComparison(context, View);
         Digests.CompareNext(lead.Slice);
     }
@@ -32,11 +31,8 @@ internal sealed class LedView
     /// <summary>R5: its lease time.</summary>
     public TimeSpan LeaseTime { get; }
 
-    /// <inheritdoc cref="LeaseFit"/>
-    public LeaseFit Fit { get; }
-
     /// <summary>R8: for how long a member may be silent.</summary>
-    public TimeSpan SilenceLimit => _context.Options.SilenceLimit + Fit.Stretch;
+    public TimeSpan SilenceLimit => _context.Options.SilenceLimit + _context.Slack;
 
     /// <summary>When it became active.</summary>
     public TimeSpan ActiveAt { get; }

@@ -10,13 +10,11 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="context">The sequencer's context.</param>
 /// <param name="view">The view.</param>
 /// <param name="followers">The replicas.</param>
-/// <param name="fit">Takes the times of the rounds.</param>
-internal sealed class ReadLeaseGrants(ProtocolContext context, View view, FollowerSet followers, LeaseFit fit)
+/// <param name="leaseTime">The lease time of the view.</param>
+internal sealed class ReadLeaseGrants(ProtocolContext context, View view, FollowerSet followers, TimeSpan leaseTime)
 {
-    // Without a majority no round completes, so their number is bounded.
-    private const int MaxOpenRounds = 256;
-
-    private readonly Dictionary<long, (TimeSpan StartedAt, HashSet<MemberId> Acknowledged)> _openRounds = [];
+    // The latest round that each member has acknowledged, which binds it for the earlier ones too.
+    private readonly Dictionary<MemberId, long> _acknowledged = [];
     private TimeSpan _nextRoundAt;
 
     /// <summary>When a round last completed, or the view began.</summary>
@@ -40,14 +38,10 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
     /// <summary>Begins a round, and returns its number.</summary>
     public long BeginRound(TimeSpan rest)
     {
-        _openRounds.Add(++Round, (context.Now, []));
-        _openRounds.Remove(Round - MaxOpenRounds);
-        // A round must complete while it is among the open ones.
-        var interval = Times.Max(context.Options.HeartbeatInterval, 2 * fit.Stretch / MaxOpenRounds);
-        (_nextRoundAt, IsEchoAwaited) = (context.Now + Times.Max(interval, rest), false);
+        (_nextRoundAt, IsEchoAwaited) = (context.Now + Times.Max(context.Options.HeartbeatInterval, rest), false);
         // This node's replica runs on the same clock, so the sequencer takes the reading for it.
-        followers.Own.AddReading(context.Now, context.Options.Run, context.Now);
-        return Round;
+        followers.Own.AddReading(context.Now, Round, context.Options.Run, context.Now);
+        return ++Round;
     }
 
     /// <summary>The reading that a heartbeat to this node echoes; run 0 if there is none.</summary>
@@ -56,18 +50,17 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
     /// <summary>The current run of a replica has acknowledged a round.</summary>
     public void Acknowledged(FollowerProgress follower, HeartbeatAck ack)
     {
-        if (follower != followers.Own) follower.AddReading(context.Now, ack.Run, ack.Clock);
-        if (!context.Votes(view, follower.Member) || !_openRounds.TryGetValue(ack.Round, out var round)) return;
-        if (!round.Acknowledged.Add(follower.Member) || !IsQuorum(round.Acknowledged)) return;
-        (QuorumAt, CompletedRound) = (context.Now, ack.Round);
-        fit.RoundTook(context.Now - round.StartedAt);
-        foreach (var member in followers.All) IsEchoAwaited |= member.Grant(round.StartedAt, gap: fit.LeaseTime / 2);
-        foreach (var number in _openRounds.Keys)
-            if (number <= ack.Round) _openRounds.Remove(number);
+        if (follower != followers.Own) follower.AddReading(context.Now, Round, ack.Run, ack.Clock);
+        if (!context.Votes(view, follower.Member) || ack.Round > Round) return;
+        _acknowledged[follower.Member] = Math.Max(ack.Round, _acknowledged.GetValueOrDefault(follower.Member));
+        if (!HasQuorum(CompletedRound + 1)) return;
+        while (HasQuorum(CompletedRound + 1)) (QuorumAt, CompletedRound) = (context.Now, CompletedRound + 1);
+        var gap = (leaseTime + context.Slack) / 2;
+        foreach (var member in followers.All) IsEchoAwaited |= member.Grant(CompletedRound, gap);
     }
 
     // The majority must include this node's replica. The other members promise it a new epoch at any time (R1), so once
     // this tenure and its record of grants are gone, only that replica's own wait protects the leases.
-    private bool IsQuorum(HashSet<MemberId> acknowledged) =>
-        acknowledged.Count >= view.Majority && acknowledged.Contains(context.Self);
+    private bool HasQuorum(long round) => _acknowledged.GetValueOrDefault(context.Self) >= round
+        && _acknowledged.Values.Count(latest => latest >= round) >= view.Majority;
 }

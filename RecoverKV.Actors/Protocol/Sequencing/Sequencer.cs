@@ -152,6 +152,10 @@ internal sealed class Sequencer
                 foreach (var request in proposal.Requests) _queue.Enqueue(request);
                 view.Batches.Send();
                 break;
+            case SequencerInput.Disconnected lost when _active?.Followers.Latest(lost.Node) is { } follower:
+                follower.DisconnectedIn = _active.Grants.Round;
+                _policy.TryChangeView(_active, _replica);
+                break;
             case SequencerInput.Wake when _active is { } view:
                 _heartbeats.Wake(view);
                 break;
@@ -167,7 +171,7 @@ internal sealed class Sequencer
     /// <param name="isHeartbeatDue">Whether the host times the heartbeats. Its timer may fire a moment early.</param>
     public void Tick(TimeSpan now, bool isHeartbeatDue = false)
     {
-        _context.Now = now;
+        (_context.Now, _context.Slack) = (now, _replica.Slack);
         if (_active is not { } view) return;
         _holdUps.Tick(view, _heartbeats.Elapse(view));
         if (!IsQuiet) _heartbeats.Wake(view);
@@ -269,7 +273,7 @@ internal sealed class Sequencer
     }
 
     private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
-        view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.Versions, view.Followers.Shortages)
+        view.Epoch, view.OpensAt, view.StalledDisks, view.Followers.Versions, view.Followers.Shortages)
     {
         Excluded = view.Excluded,
     });

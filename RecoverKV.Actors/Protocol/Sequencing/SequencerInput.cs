@@ -82,6 +82,9 @@ internal abstract record SequencerInput
     /// <summary>R13: requests that no client sent, such as the expiry of leases.</summary>
     public sealed record Propose(IReadOnlyList<WriteRequest> Requests) : SequencerInput;
 
+    /// <summary>R8: the last connection to a node has ended, as it does when the process dies.</summary>
+    public sealed record Disconnected(NodeId Node) : SequencerInput;
+
     /// <summary>R18: a node needs heartbeats.</summary>
     public sealed record Wake : SequencerInput;
 
@@ -96,8 +99,10 @@ internal abstract record SequencerInput
 /// <param name="LacksHistory">R13: whether the log has yet to say where the key history begins.</param>
 /// <param name="IsLeaving">R8: whether the node is shutting down.</param>
 /// <param name="Access">R16: the users and roles that it has applied.</param>
+/// <param name="Slack">Its <see cref="ProtocolContext.Slack"/>.</param>
 internal readonly record struct ReplicaStatus(
-    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksHistory, bool IsLeaving, AccessState Access);
+    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksHistory, bool IsLeaving, AccessState Access,
+    TimeSpan Slack = default);
 
 /// <summary>What the state machine knows about a request.</summary>
 /// <param name="Answer">Its response if it has been executed or is not permitted; otherwise null.</param>

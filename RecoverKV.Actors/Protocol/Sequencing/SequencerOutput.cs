@@ -19,11 +19,11 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <summary>What the replica needs to know about the view. Sent first in each view, and after a change.</summary>
     /// <param name="Epoch">The epoch of the view.</param>
     /// <param name="OpensAt">R8: nothing is committed before this time.</param>
-    /// <param name="IsBlocked">Whether stalled disks keep writes from being committed.</param>
+    /// <param name="StalledDisks">Which disks keep writes from being committed, if any.</param>
     /// <param name="Versions">R12: the peer protocol versions that nodes have reported in this view.</param>
     /// <param name="Shortages">The in-sync members that are out of space.</param>
     public sealed record Status(
-        Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, (NodeId Node, int Version)[] Versions,
+        Epoch Epoch, TimeSpan OpensAt, string? StalledDisks, (NodeId Node, int Version)[] Versions,
         MemberShortage[] Shortages) : SequencerOutput(Epoch)
     {
         /// <inheritdoc cref="LedView.Excluded"/>
@@ -43,11 +43,7 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="JoinDelay">How many extra resend intervals to wait for a node that was too late before.</param>
     /// <param name="Membership">R15: the promotion or removal that the view should make, if any.</param>
     public sealed record ChangeView(Epoch Epoch, NodeId[] Wanted, double JoinDelay, MembershipChange? Membership = null)
-        : SequencerOutput(Epoch)
-    {
-        /// <inheritdoc cref="ElectionPurpose.Lease"/>
-        public TimeSpan? Lease { get; init; }
-    }
+        : SequencerOutput(Epoch);
 
     /// <summary>R13: the proposed request with this number will not be logged.</summary>
     public sealed record ProposalDropped(Epoch Epoch, long Number) : SequencerOutput(Epoch);

@@ -9,7 +9,8 @@ namespace RecoverKV.Actors.Protocol;
 /// have committed them already. A client whose request is refused sends it again. Not thread-safe.
 /// </summary>
 internal sealed class LeaseService(
-    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, Leadership leadership)
+    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, ReadIndex index,
+    Leadership leadership)
 {
     // Held requests are bounded in time, and in size: their leases, plus a constant for each request.
     private const int MaxHeldSize = 256 * 1024;
@@ -34,21 +35,19 @@ internal sealed class LeaseService(
     // Between its Lead and the sequencer's first status, the replica has not begun to count the leases' time.
     private bool IsCounting => leadership.Status is not null;
 
-    private bool MayAnswer =>
-        IsCounting && (lease.IsValid || context.HasBug(InjectedBugs.KeepAliveWithoutLease))
-        && machine.Applied >= log.View.FirstUid.Previous;
+    private bool MayAnswer => IsCounting && lease.IsAlive && machine.Applied >= log.View.FirstUid.Previous;
 
     /// <summary>Handles a request.</summary>
     public void Ask(ICaller caller, LeaseRequest request)
     {
-        var held = new Held(caller, request, context.Now + MaxHeldTime);
-        // A keep-alive that has to wait for other writes still counts, because the lease's time keeps running.
-        if (IsCounting && machine.Applied < log.Contiguous && machine.Leases.Check(held.Principal, request) is null)
+        var held = new Held(caller, request, context.Now + MaxHeldTime + context.Slack);
+        // A keep-alive that has to wait still counts, because the lease's time keeps running.
+        if (IsCounting && machine.Leases.Check(held.Principal, request) is null)
             machine.Leases.TryRenew(context.Now, request);
-        if (!MayAnswer) Refuse(held);
-        else if (LastRelevantWrite(request) is not { } uid) AnswerWhenRenewed(held);
-        else if (TryHold(held))
-            (request.Question == LeaseQuestion.KeepAlive ? _keepAlives : _queries).Enqueue(held, uid);
+        // A holder acts on a keep-alive for a whole time to live, so that never rests on the read lease.
+        var isRead = request.Question != LeaseQuestion.KeepAlive || context.HasBug(InjectedBugs.KeepAliveUnderLease);
+        if (!MayAnswer || (isRead && lease.IsValid)) AwaitWrites(held, MayAnswer);
+        else if (TryHold(held)) index.WhenConfirmed(isConfirmed => AwaitWrites(Release(held), isConfirmed));
     }
 
     /// <summary>Answers the requests whose writes have been applied, and refuses those that waited too long.</summary>
@@ -67,10 +66,18 @@ internal sealed class LeaseService(
         {
             var isRenewed = MayAnswer && machine.Leases.TryRenew(context.Now, held.Request);
             if (MayAnswer && !isRenewed && context.Now < held.Until) return;
-            _heldSize -= _awaitingRenewal.Dequeue().Size;
+            Release(_awaitingRenewal.Dequeue());
             if (isRenewed) Answer(held);
             else Refuse(held);
         }
+    }
+
+    private void AwaitWrites(Held held, bool isConfirmed)
+    {
+        if (!isConfirmed || !MayAnswer) Refuse(held);
+        else if (LastRelevantWrite(held.Request) is not { } uid) AnswerWhenRenewed(held);
+        else if (TryHold(held))
+            (held.Request.Question == LeaseQuestion.KeepAlive ? _keepAlives : _queries).Enqueue(held, uid);
     }
 
     // The last unapplied write that could change the response; null if there is none. Leases must not expire because
@@ -93,7 +100,7 @@ internal sealed class LeaseService(
         {
             var isWanted = MayAnswer && context.Now < held.Until;
             if (isWanted && uid > upTo) return;
-            _heldSize -= waiting.Dequeue().Size;
+            Release(waiting.Dequeue());
             if (isWanted) AnswerWhenRenewed(held);
             else Refuse(held);
         }
@@ -109,10 +116,18 @@ internal sealed class LeaseService(
 
     private bool TryHold(Held held)
     {
-        var fits = _heldSize <= MaxHeldSize;
-        if (fits) _heldSize += held.Size;
+        var share = held.Caller.Share;
+        var fits = _heldSize <= MaxHeldSize && share.HeldLeases <= Share.Of(MaxHeldSize);
+        if (fits) (_heldSize, share.HeldLeases) = (_heldSize + held.Size, share.HeldLeases + held.Size);
         else Refuse(held);
         return fits;
+    }
+
+    private Held Release(Held held)
+    {
+        _heldSize -= held.Size;
+        held.Caller.Share.HeldLeases -= held.Size;
+        return held;
     }
 
     private void Answer(Held held) => context.Emit(new Effect.AnswerLeases(

@@ -97,7 +97,7 @@ internal sealed class Upkeep(
 
     // Until the view opens, the previous sequencer may answer keep-alives.
     private bool CanLogTime(SequencerOutput.Status status) =>
-        context.Now >= status.OpensAt && IsCaughtUp && !status.IsBlocked && service.DiskTrouble is null;
+        context.Now >= status.OpensAt && IsCaughtUp && status.StalledDisks is null && service.DiskTrouble is null;
 
     private void AbandonClockEntry()
     {

@@ -33,6 +33,9 @@ internal static class FiguresCodec
         if (figures.Archive is { } archive) Write(writer, 22, archive);
         writer.Bool(23, figures.HasSpaces);
         writer.Int(24, (long)figures.Rebuild);
+        writer.Bool(25, figures.ReadsByMajority);
+        writer.Int(26, figures.TakesWrites switch { true => 1, false => 2, null => 0 });
+        writer.Int(27, figures.SlowMajority);
         writer.End(mark);
     }
 
@@ -64,6 +67,9 @@ internal static class FiguresCodec
             Archive = m.Message(22, DecodeArchive),
             HasSpaces = m.Bool(23),
             Rebuild = (RebuildState)Math.Clamp(m.Int(24), 0, 3),
+            ReadsByMajority = m.Bool(25),
+            TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
+            SlowMajority = m.Int(27),
         };
     }
 

@@ -9,6 +9,7 @@ namespace RecoverKV.Host.Commands;
 internal static class StatusCommand
 {
     private static readonly TimeSpan SpacesTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ViewChangeTime = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(CommandContext context)
     {
@@ -26,12 +27,21 @@ internal static class StatusCommand
                 var spaces = new SpaceSummary(SpaceOption.Read(parsed), []);
                 if (parsed.GetValue(node) is not { } name)
                 {
+                    if (overview.IsStalled)
+                    {
+                        // A change of the in-sync set is no outage.
+                        await Task.Delay(ViewChangeTime, cancellation);
+                        overview = await AskAsync(client, cancellation);
+                    }
+
                     if (spaces.Shown is null or SpaceName.Default
                         && overview.Nodes.Any(n => n is { IsSequencer: true, IsServing: true, Figures.HasSpaces: true }))
                         spaces = spaces with { All = await ListSpacesAsync(client, cancellation) };
                     context.Terminal.Out.Write(
                         asJson ? StatusJson.OfCluster(overview, spaces) : spaces.AddTo(StatusText.OfCluster(overview)));
-                    return ExitCode.Done;
+                    if (!overview.IsStalled) return ExitCode.Done;
+                    context.Terminal.Error.WriteLine($"{Failures.Prefix}the cluster takes no writes");
+                    return ExitCode.Negative;
                 }
 
                 var one = await AskSpareAsync(client, overview, name, cancellation)

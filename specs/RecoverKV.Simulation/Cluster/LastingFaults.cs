@@ -80,6 +80,17 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
         foreach (var node in cluster.Nodes) SlowDown(node, default);
     }
 
+    /// <summary>A view that changes the members needs both majorities, and so do the elections after it.</summary>
+    public bool IsMajority(ICollection<SimulatedNode> nodes)
+    {
+        return cluster.ActiveView.Epoch > Epoch.Zero
+            && _views.Where(view => view.Epoch >= cluster.ActiveView.Epoch).Append(cluster.ActiveView).All(
+                view => View.IsMajority(view.Members, Votes) && View.IsMajority(view.Roster?.Previous ?? [], Votes));
+
+        bool Votes(MemberId member) => cluster.Find(member.Node) is { } node && nodes.Contains(node)
+            && node.OwnMember == member && !node.OwnDisk.LostFacts;
+    }
+
     private void SlowDown(SimulatedNode node, (TimeSpan Sync, TimeSpan RoundTrip, TimeSpan Pause) delays)
     {
         node.Disk.Latency = delays.Sync;
@@ -94,14 +105,7 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
         cluster.Scheduler.After(pause * random.Between(1.1, 1.4), () => Starve(node, pause));
     }
 
-    // A view that changes the members needs both majorities, and so do the elections after it.
-    private bool HasMajority() => cluster.ActiveView.Epoch > Epoch.Zero
-        && _views.Where(view => view.Epoch >= cluster.ActiveView.Epoch).Append(cluster.ActiveView).All(
-            view => View.IsMajority(view.Members, IsHealed) && View.IsMajority(view.Roster?.Previous ?? [], IsHealed));
-
-    private bool IsHealed(MemberId member) =>
-        cluster.Find(member.Node) is { } node && _healed.Contains(node)
-        && node.OwnMember == member && !node.OwnDisk.LostFacts;
+    private bool HasMajority() => IsMajority(_healed);
 
     private string Names() => string.Join(' ', cluster.Nodes.Where(_healed.Contains).Select(node => node.Id));
 

@@ -18,6 +18,9 @@ internal sealed partial class Nemesis
         _lasting.Await();
     }
 
+    /// <inheritdoc cref="FailOver"/>
+    public void KillSequencer() => new FailOver(_cluster, _random.Fork(), _lasting.IsMajority).Run();
+
     private void PlanLasting()
     {
         if (!_cluster.Scenario.HasLastingFaults) return;

@@ -47,6 +47,7 @@ internal sealed partial class Nemesis
 
     private static void Heal(SimulatedNode node)
     {
+        node.ResumeClock();
         node.Resume();
         node.FillDisk(false);
         if (node.IsForeign || node.Settings.Length > 0) Restore(node);
@@ -56,7 +57,8 @@ internal sealed partial class Nemesis
     private void Act()
     {
         if (_stopped) return;
-        Do(_cluster.Scenario.ChangesMembers && _random.Chance(0.5) ? Faults.Membership : _random.Pick(_kinds));
+        if (_cluster.Scenario.HasWildClocks && _random.Chance(0.3)) DisturbClock();
+        else Do(_cluster.Scenario.ChangesMembers && _random.Chance(0.5) ? Faults.Membership : _random.Pick(_kinds));
         _cluster.Scheduler.After(_random.Exponential(_cluster.Scenario.MeanBetweenFaults), Act);
     }
 

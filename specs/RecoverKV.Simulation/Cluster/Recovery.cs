@@ -28,15 +28,11 @@ internal static class Recovery
     /// <summary>When the cluster must have recovered. A member may have to copy a peer's state, and to fetch the
     /// entries after it.</summary>
     public static TimeSpan Deadline(SimulatedCluster cluster) => cluster.Scheduler.Now + cluster.Scenario.Recovery
-        + cluster.Scenario.FetchTime(cluster.Committed.Top) + TransferTime(cluster) + 6 * LongestLease(cluster);
+        + cluster.Scenario.FetchTime(cluster.Committed.Top) + TransferTime(cluster);
 
     /// <summary>The time for the state transfers that were lost to a crash at their end.</summary>
     public static TimeSpan LostTime(SimulatedCluster cluster) =>
         TransferTime(cluster) * cluster.Nodes.Max(n => n.LateLostTransfers);
-
-    // The faults may have left a view with a longer lease time.
-    private static TimeSpan LongestLease(SimulatedCluster cluster) =>
-        cluster.Nodes.Max(node => node.Core?.View.Lease ?? TimeSpan.Zero);
 
     private static TimeSpan TransferTime(SimulatedCluster cluster) =>
         cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;

@@ -83,6 +83,7 @@ internal sealed class SimulatedCluster
         _nemesis.AwaitMajority();
         _nemesis.Stop();
         foreach (var client in Clients) client.Finish();
+        _nemesis.KillSequencer();
         Recovery.Await(this);
         foreach (var property in Properties) property.AtEnd();
         Statistics.Simulated = Scheduler.Now;
@@ -119,7 +120,7 @@ internal sealed class SimulatedCluster
         var isSpent = false;
         Network.Send(from.Index, receiver.Index, () =>
         {
-            if (!receiver.IsUp || isSpent) return;
+            if (!receiver.IsUp || isSpent || (message is Confirm && receiver.IgnoresConfirm)) return;
             // R17: these are not repeated.
             isSpent = message is Forward or ForwardReply;
             Trace.Add(Scheduler.Now, "receive", receiver.Id.Name, from.Id.Name, message);

@@ -74,6 +74,9 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
     /// <summary>The least time that a fact takes to become durable.</summary>
     public TimeSpan Latency { get; set; }
 
+    /// <summary>For how much longer it is stalled or busy.</summary>
+    public TimeSpan Backlog => _freeAt - scheduler.Now;
+
     public void Append(long number, Fact fact)
     {
         if (number != _facts.Count + _pending.Count + 1)

@@ -11,10 +11,11 @@ internal sealed class SimulatedNode
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly SimulatedCluster _cluster;
-    private readonly Prng _random;
+    private readonly Prng _random, _traits;
     private readonly double _rate;
     private readonly Queue<Action> _inbox = new();
     private TimeSpan _clockOffset;
+    private TimeSpan? _clockStoppedAt;
     private TimeSpan _pausedUntil;
     private TimeSpan _endedAt;
     private int _life;
@@ -30,6 +31,7 @@ internal sealed class SimulatedNode
         (_cluster, Index, _random) = (cluster, index, random);
         Id = new NodeId($"n{index + 1}");
         Member = new MemberId(Id, random.Guid());
+        _traits = new Prng(~cluster.Scenario.Seed * 16 + (ulong)index);
         _joins = index >= cluster.Scenario.Nodes;
         _rate = random.Between(0.955, 1.045);
         Disk = NewDisk();
@@ -103,7 +105,19 @@ internal sealed class SimulatedNode
     public long Compared { get; set; }
 
     /// <summary>The machine's monotonic clock; it may be another one after a restart.</summary>
-    public TimeSpan Clock => _clockOffset + _cluster.Scheduler.Now * _rate;
+    public TimeSpan Clock => _clockOffset + (_clockStoppedAt ?? _cluster.Scheduler.Now) * _rate;
+
+    /// <summary>When its clock last jumped ahead; null if it never did.</summary>
+    public TimeSpan? ClockJumpedAt { get; private set; }
+
+    /// <summary>Whether its process ignores <see cref="Confirm"/>, as one of 0.4.0 does.</summary>
+    public bool IgnoresConfirm { get; private set; }
+
+    public void StopClock() => _clockStoppedAt ??= _cluster.Scheduler.Now;
+
+    public void ResumeClock() => (_clockOffset, _clockStoppedAt) = (Clock - _cluster.Scheduler.Now * _rate, null);
+
+    public void JumpClock(TimeSpan by) => (_clockOffset, ClockJumpedAt) = (_clockOffset + by, _cluster.Scheduler.Now);
 
     public static string AddressOf(NodeId node) => $"{node}:1";
 
@@ -133,7 +147,9 @@ internal sealed class SimulatedNode
             NewCluster = _random.Guid(),
             Agreed = Settings,
             EmbedsSequencer = false,
+            ReadsByMajority = _traits.Chance(_cluster.Scenario.MajorityReaders),
         };
+        IgnoresConfirm = _cluster.Scenario.HasOlderNodes && _traits.Chance(0.6);
         if (_cluster.Scenario.HasOlderNodes && _random.Chance(0.5))
             options = options with { ShortLease = default, DropAfter = default, RestInterval = default };
         var saved = Disk.Saved;
@@ -176,6 +192,9 @@ internal sealed class SimulatedNode
         _inbox.Clear();
         Disk.Crash(failedWrite);
         foreach (var client in _cluster.Clients) client.Ended(this);
+        // The connections of a process end with it; those of a machine do not.
+        foreach (var peer in _traits.Chance(0.5) ? _cluster.Nodes.Where(node => node != this) : [])
+            _cluster.Network.Send(Index, peer.Index, () => peer.Input(core => core.Disconnected(peer.Clock, Id)));
     }
 
     /// <summary>The data folder is lost; the node starts over as another member.</summary>

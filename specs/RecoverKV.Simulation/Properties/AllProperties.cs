@@ -33,6 +33,7 @@ internal static class AllProperties
             new HistoriesAreEqual(cluster),
             new LeaseAnswersAreTrue(cluster),
             new LeasesLast(cluster),
+            new DeposedRenewsNothing(cluster),
             new LeasesExpireInTime(cluster),
             new OneOwner(cluster),
             new WatchesTellAll(cluster),

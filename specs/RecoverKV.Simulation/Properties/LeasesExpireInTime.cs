@@ -48,7 +48,7 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
 
     public override void AfterStep(SimulatedNode node, ReplicaCore core)
     {
-        if (!core.IsSequencer || core.View.Epoch < _epoch) return;
+        if (!core.IsSequencer || core.View.Epoch < _epoch || Cluster.Scenario.HasWildClocks) return;
         if (core.View.Epoch > _epoch) BeginView(core.View.Epoch);
         if (_tenure.Node != node || _tenure.Life != node.Life) _tenure = (node, node.Life, core.View.FirstUid);
         var now = Cluster.Scheduler.Now;

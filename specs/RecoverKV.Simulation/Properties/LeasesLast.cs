@@ -63,6 +63,8 @@ internal sealed class LeasesLast(SimulatedCluster cluster) : Property(cluster)
     private void Check(ReferenceLease lease, TimeSpan end)
     {
         if (!_kept.TryGetValue(lease.Granted, out var kept)) return;
+        // A clock that jumps ahead is outside the promise; one that stops is not.
+        if (Cluster.Nodes.Any(node => node.ClockJumpedAt >= kept.SentAt)) return;
         var lasted = (end - kept.SentAt).TotalMilliseconds * kept.Client.ClockRate;
         Hold(lasted >= LeaseHolder.SurePart * lease.TimeToLive,
             $"lease {lease.Id} has ended {lasted} ms after {kept.Client.Name} kept it alive for {lease.TimeToLive}");

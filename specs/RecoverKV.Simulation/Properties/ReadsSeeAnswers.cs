@@ -20,7 +20,8 @@ internal sealed class ReadsSeeAnswers(SimulatedCluster cluster, AnsweredUids ans
         if (answer.Status != ReadStatus.Done) return;
         Hold(answer.Versions.Length == operation.Read.Keys.Length, $"{node.Id} answers {Words.Of(answer)}");
         var isStale = operation.Consistency == ReadConsistency.Stale;
-        var floor = !isStale ? attempt.Floor : answer.AgeMilliseconds < 0 ? 0 : answered.At(Oldest(answer));
+        var hasAge = answer.AgeMilliseconds >= 0 && !Cluster.Scenario.HasWildClocks;
+        var floor = !isStale ? attempt.Floor : !hasAge ? 0 : answered.At(Oldest(answer));
         var point = Cluster.Committed.FirstPoint(operation.Read.Keys, answer.Versions, floor);
         if (point is null)
         {

@@ -9,7 +9,7 @@ internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Propert
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    // A view may have a longer one than the scenario.
+    // A slow cluster has a longer one.
     private TimeSpan _patience = 2 * cluster.Scenario.Options.Lease;
     private readonly Dictionary<SimulatedNode, (TimeSpan Alive, TimeSpan Seen)> _nodes = [];
 
@@ -22,7 +22,7 @@ internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Propert
         // One that stood still goes on with what has come meanwhile.
         var alive = now - last.Seen > Pause || now < last.Seen || core.Serves(now) ? now : last.Alive;
         _nodes[node] = (alive, now);
-        _patience = Times.Max(_patience, core.View.Lease);
+        _patience = Times.Max(_patience, core.Patience);
         Hold(now - alive < _patience,
             $"{node.Id} has had no lease for {now - alive}, and {core.WatchCount} watch there");
     }

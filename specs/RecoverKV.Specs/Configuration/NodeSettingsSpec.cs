@@ -146,6 +146,7 @@ public class NodeSettingsSpec
         { "lease", "1000ms", "2s", s => Protocol(s).Lease },
         { "heartbeat-interval", "100ms", "0.2s", s => Protocol(s).HeartbeatInterval },
         { "silence-limit", "1000ms", "1 m", s => Protocol(s).SilenceLimit },
+        { "read-mode", "lease", "majority", s => Protocol(s).ReadsByMajority },
         { "read-lease", "auto", "off", s => Protocol(s).ShortLease },
         { "drop-after", "auto", "300ms", s => Protocol(s).DropAfter },
         { "max-replicas", "500", "0", s => s.Pool.MaxReplicas },

@@ -57,6 +57,24 @@ public sealed class StatusTextSpec
         Assert.Equal([own.ToString(), own.ToString(), null, other.ToString()], stores);
     }
 
+    [Theory]
+    [InlineData(true, false, true, false)]
+    [InlineData(true, true, false, true)]
+    [InlineData(false, null, false, false)]
+    [InlineData(false, false, true, true)]
+    [InlineData(false, null, null, true)]
+    public void The_best_informed_node_says_whether_the_cluster_takes_writes(
+        bool firstLeads, bool? first, bool? second, bool expected) => Assert.Equal(expected, new StatusOverview(
+        [
+            Nodes[0] with { IsSequencer = firstLeads, Figures = new() { TakesWrites = first } },
+            Nodes[0] with { Node = "node3", IsSequencer = false, Figures = new() { TakesWrites = second } },
+            Nodes[1],
+        ]).TakesWrites);
+
+    [Fact]
+    public void Longer_timeouts_are_shown() => Assert.Contains(
+        "node1: a majority takes 600 ms", Table([Nodes[0] with { Figures = new() { SlowMajority = 600 } }]));
+
     [Fact]
     public void The_json_has_every_field()
     {

@@ -278,12 +278,15 @@ public sealed class IdentitySpec
         Assert.Equal(Ms(expected), kit.Core.View.Lease);
     }
 
-    [Fact]
-    public void R5_a_tenure_that_leads_on_or_was_handed_over_shortens_no_lease()
+    [Theory]
+    [InlineData(false, 1000)]
+    [InlineData(true, 500)]
+    public void R5_a_successor_shortens_the_lease_only_if_all_holders_have_promised(bool haveAll, int expected)
     {
         var kit = Follower(2, options: o => o with { Lease = Ms(500) });
         kit.Receive(1, new Handover(E(1)));
-        kit.Succeed(2, [Member(1), Member(3)], [Member(1), Member(3)], View1(), 0);
-        Assert.Equal((E(2), Ms(1000)), (kit.Core.View.Epoch, kit.Core.View.Lease));
+        MemberId[] others = haveAll ? [Member(1), Member(3)] : [Member(1)];
+        kit.Succeed(2, others, others, View1(), 0);
+        Assert.Equal((E(2), Ms(expected)), (kit.Core.View.Epoch, kit.Core.View.Lease));
     }
 }

@@ -36,17 +36,23 @@ public sealed class QuorumDelaySpec
         cluster.Until(() => cluster.InSync == "n1 n3", within: 10_000);
     }
 
-    [Fact]
-    public void The_lease_time_follows_the_round_trips_up_and_down()
+    [Theory]
+    [InlineData(250)]
+    [InlineData(3000)]
+    [InlineData(20_000)]
+    public void Links_too_slow_for_leases_leave_the_lease_time_alone_and_are_forgotten(int distance)
     {
-        var cluster = LinkedCores.Writing();
-        cluster.Delay = (_, _) => 250;
-        cluster.Wait(20_000);
-        Assert.Equal((1, "n1 n2 n3", Ms(2500)), (cluster.Sequencer, cluster.InSync, cluster.View.Lease));
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode) { Patience = 10 * distance };
+        cluster.Put("k");
+        cluster.Delay = (_, _) => distance;
+        cluster.Wait(80 * distance);
+        Assert.Equal(("n1 n2 n3", Ms(1000)), (cluster.InSync, cluster.View.Lease));
+        Assert.Equal((Ms(2 * distance), null), (cluster[3].Core.SlowMajority, cluster[3].Trouble));
+        var start = cluster.Time;
         Assert.True(cluster.Finds(3, "k"));
-
+        Assert.Equal(2 * distance, cluster.Time - start);
         cluster.Delay = (_, _) => 0;
-        cluster.Until(() => cluster.View.Lease == Ms(1000), within: 12_000);
+        cluster.Until(() => cluster[3].Core.Patience == Ms(1000), within: 600);
     }
 
     [Theory]

@@ -247,12 +247,21 @@ public sealed class ReadsSpec
     }
 
     [Fact]
+    public void R5_a_read_that_exceeds_the_bound_may_wait_alone()
+    {
+        var kit = Alive(2, log: 3, committed: 2, options: o => o with { WaitingReadBytes = 1 });
+        kit.Read(Ann, "k3").Nothing();
+        kit.Read(Bob, "k3").Exactly(RefusesRead(Bob, status: ReadStatus.Busy));
+        Assert.IsType<Effect.AnswerRead>(Assert.Single(kit.Receive(1, new Commit(E(1), U(3)))));
+    }
+
+    [Fact]
     public void R5_no_more_bytes_of_reads_wait_than_the_bound()
     {
         var kit = Alive(2, log: 3, committed: 2, options: o => o with { WaitingReadBytes = 400, MaxKeyBytes = 1000 });
         var large = new Read(2, ["k3", new string('x', 200)]);
-        kit.Read(Ann, ReadConsistency.Linearizable, large).Exactly(RefusesRead(Ann, id: 2, status: ReadStatus.Busy));
         kit.Read(Ann, "k3").Nothing();
+        kit.Read(Bob, ReadConsistency.Linearizable, large).Exactly(RefusesRead(Bob, id: 2, status: ReadStatus.Busy));
         kit.Scan(Bob, new ScanRequest(1, ReadConsistency.Linearizable, default, 10)).Nothing();
         kit.Scan(Bob, new ScanRequest(2, ReadConsistency.Linearizable, default, 10)).Exactly(
             new Effect.AnswerScan(Bob, new ScanReply(2, ReadStatus.Busy, [], default)));

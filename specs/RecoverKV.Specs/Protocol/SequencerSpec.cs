@@ -26,7 +26,10 @@ public sealed class SequencerSpec
     private static Effect[] Ask(SplitKit kit, LeaseQuestion question, long lease)
     {
         kit.Replica.Core.Ask(kit.Replica.Now, Bob, new LeaseRequest(1, question, [lease]));
-        return kit.Route(kit.Replica.Take());
+        var effects = kit.Route(kit.Replica.Take());
+        return effects is [Effect.Send(_, Confirm confirm), Effect.Send(_, Confirm)]
+            ? kit.Route(kit.Replica.Receive(2, new ConfirmReply(E(2), confirm.Run, confirm.Number)))
+            : effects;
     }
 
     [Fact]
@@ -118,6 +121,8 @@ public sealed class SequencerSpec
             return effects.SentTo(2).OfType<Heartbeat>().Single().LeaseFrom;
         }
 
+        // Its replica has acknowledged the first round of the view, which these acknowledgements complete.
+        kit.AcknowledgeHeartbeats(kit.Wait(100), 1);
         var first = EchoAfterRound();
         Assert.Equal([first, first], [EchoAfterRound(), EchoAfterRound()]);
         kit.Settle();

@@ -54,7 +54,8 @@ public sealed class SlownessSpec
     {
         var cluster = Writing(3);
         Inject(cluster, fault, node => node == 1);
-        cluster.Until(() => cluster.InSync == "n2 n3", within: 10_000);
+        // The time that random losses take varies, so the next spec checks its median.
+        cluster.Until(() => cluster.InSync == "n2 n3", within: fault == Fault.Loss ? 20_000 : 10_000);
         var successor = cluster.Sequencer;
         cluster.StaysInView(40_000);
         Assert.InRange(cluster.Put("k"), 0, 10);
@@ -64,6 +65,15 @@ public sealed class SlownessSpec
         cluster.StaysInView(15_000);
         Assert.Equal([Node(1), Node(successor)], cluster.Views.Select(view => view.Sequencer).Distinct());
     }
+
+    [Fact]
+    public void A_sequencer_that_loses_messages_mostly_hands_over_within_ten_seconds() =>
+        Assert.InRange(Enumerable.Range(1, 21).Count(seed =>
+        {
+            var cluster = Writing(3);
+            Inject(cluster, Fault.Loss, node => node == 1, (ulong)seed);
+            return cluster.Reaches(() => cluster.InSync == "n2 n3", within: 10_000);
+        }), 11, 21);
 
     [Theory]
     [InlineData(Fault.Distance)]
@@ -195,9 +205,9 @@ public sealed class SlownessSpec
         return cluster;
     }
 
-    private static void Inject(LinkedCores cluster, Fault fault, Func<int, bool> has)
+    private static void Inject(LinkedCores cluster, Fault fault, Func<int, bool> has, ulong seed = 1)
     {
-        var random = new SplitMix64(1);
+        var random = new SplitMix64(seed);
         switch (fault)
         {
             case Fault.Distance: cluster.Delay = (from, to) => has(from) || has(to) ? 40 : 0; break;

@@ -48,8 +48,9 @@ public sealed class UpkeepSpec
     private static LeaseState? KeepAlive(CoreKit kit)
     {
         kit.Core.Ask(kit.Now, Ann, new LeaseRequest(1, LeaseQuestion.KeepAlive, [7]));
-        var answer = kit.Core.Effects.OfType<Effect.AnswerLeases>().SingleOrDefault()?.Reply;
-        kit.Core.Effects.Clear();
+        var confirm = Assert.IsType<Confirm>(Assert.Single(kit.Take().SentTo(2)));
+        var answer = kit.Receive(2, new ConfirmReply(E(2), confirm.Run, confirm.Number))
+            .OfType<Effect.AnswerLeases>().SingleOrDefault()?.Reply;
         return answer is null ? null : Assert.Single(answer.Leases);
     }
 

@@ -44,6 +44,20 @@ public sealed class UsersSpec
     }
 
     [Fact]
+    public void Without_a_read_lease_it_is_refused_once_a_majority_has_confirmed_the_view()
+    {
+        Enable();
+        _kit.Run(300, _kit.Core.Applied.Value, 2, 3);
+        _kit.Core.ClockPaused(_kit.Now);
+        var request = new Confirm(CoreKit.Run, 1);
+        _kit.Submit(As(Principal.Anonymous), WriteRequestCodec.Create(0, 1, 0, []))
+            .Exactly(To(2, request), To(3, request));
+        var effects = _kit.Receive(3, new ConfirmReply(E(2), CoreKit.Run, 1));
+        Assert.Equal(AccessError.Unauthenticated, AnswerOf(effects).Error);
+        Assert.Empty(effects.OfType<Effect.Journal>());
+    }
+
+    [Fact]
     public void Another_user_cannot_take_over_the_response_to_an_open_write()
     {
         var (write, other) = (Write(Enable(), "k"), As(Principal.Named("root")));

@@ -190,6 +190,9 @@ internal static class Generators
                 : new Forwarded(Principal.Node, new LeaseRequest(r.Number, LeaseQuestion.KeepAlive, [7])))),
         [typeof(ForwardReply)] = Gen.Select(
             AnEpoch, AnAnswer, PeerMessage (e, a) => new ForwardReply(e, new(Principal.Node, new WriteReplies([a])))),
+        [typeof(Confirm)] = Gen.Select(Number, Number, PeerMessage (run, n) => new Confirm(run | 1, n)),
+        [typeof(ConfirmReply)] =
+            Gen.Select(AnEpoch, Number, Number, PeerMessage (e, run, n) => new ConfirmReply(e, run | 1, n)),
         [typeof(ProbeReply)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new ProbeReply(e, n)),
         [typeof(Fetch)] = Gen.Select(AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r)),
         [typeof(Entries)] =

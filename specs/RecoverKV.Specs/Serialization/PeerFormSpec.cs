@@ -121,6 +121,8 @@ public class PeerFormSpec
         new ReadIndexReply(new Epoch(7), 0x1234_5678_9abc_def0, 3, new Uid(301)),
         new Probe(new Epoch(7), 4),
         new ProbeReply(new Epoch(7), 4),
+        new Confirm(0x1234_5678_9abc_def0, 3),
+        new ConfirmReply(new Epoch(7), 0x1234_5678_9abc_def0, 3),
     ];
 
     private static readonly PeerMessage[] Version9 =

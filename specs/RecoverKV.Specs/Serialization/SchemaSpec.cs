@@ -20,6 +20,7 @@ public class SchemaSpec
             typeof(Append), typeof(Appended), typeof(Commit), typeof(Heartbeat), typeof(HeartbeatAck), typeof(Fetch),
             typeof(Entries), typeof(Hello), typeof(Compacted), typeof(FetchState), typeof(StatePage),
             typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply), typeof(Forward),
+            typeof(Confirm), typeof(ConfirmReply),
             typeof(ForwardReply),
         ];
 
@@ -179,6 +180,10 @@ public class SchemaSpec
             case ForwardReply m:
                 var reply = ByteString.CopyFrom(ClientCodec.Encode(m.Reply).Written);
                 return new Peer.ForwardReply { Header = from, Epoch = epoch, Reply = reply };
+            case Confirm m:
+                return new Peer.Probe { Header = from, Run = m.Run, Request = m.Number };
+            case ConfirmReply m:
+                return new Peer.ProbeReply { Header = from, Epoch = epoch, Run = m.Run, Request = m.Number };
             case ProbeReply m:
                 return new Peer.ProbeReply { Header = from, Epoch = epoch, Number = m.Number };
             case Fetch m:

@@ -41,6 +41,7 @@ internal sealed partial class Transcript
             MaxDiskDelay = TimeSpan.FromMilliseconds(0.1),
             MaxMailboxDelay = TimeSpan.Zero,
             MeanBetweenCheckpoints = checkpoints,
+            MajorityReaders = 0,
             UnequalLeases = false,
             UnequalQuotas = false,
             Options = options?.Invoke(defaults) ?? defaults,

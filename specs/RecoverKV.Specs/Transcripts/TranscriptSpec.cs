@@ -30,7 +30,8 @@ public sealed class TranscriptSpec
 
     private static Transcript FailOver()
     {
-        var story = new Transcript();
+        // With jitter, either follower may be first.
+        var story = new Transcript(options => options with { ElectionJitter = TimeSpan.Zero });
         story.Tell(
             "n1 leads. It gives a write its uid, and all three have it on disk before the client hears of it "
             + "(R3, R4).");

@@ -61,6 +61,7 @@ function showHealth(all) {
     : !sequencer && nodes.every(isStarting) ? ["neutral", "Starting", share]
     : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
     : alive === 0 ? ["bad", "Unavailable", share]
+    : sequencer.writesWait ? ["bad", "No writes", sequencer.reason ?? share]
     : alive + outside < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
     : nodes.some(node => node.isFull) ? ["warning", "Full", `${share}; writes that add data are rejected`]
     : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];

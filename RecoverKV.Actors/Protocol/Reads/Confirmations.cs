@@ -1,0 +1,57 @@
+namespace RecoverKV.Actors.Protocol.Reads;
+
+/// <summary>
+/// R5: asks the members whether the accepted view, which has been active, is still the newest. A later view needs the
+/// promises of a majority of them. If a majority has made none, no later view was active when the request was sent.
+/// Not thread-safe.
+/// </summary>
+internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
+{
+    // The latest request that each member has confirmed. That holds for later views too, whose epochs are higher.
+    private readonly Dictionary<NodeId, (MemberId Member, long Number)> _replies = [];
+    private readonly Queue<(long Number, TimeSpan SentAt)> _open = new();
+
+    /// <summary>The latest request that a majority has confirmed.</summary>
+    public long Confirmed { get; private set; }
+
+    public void Request(long number)
+    {
+        _open.Enqueue((number, context.Now));
+        var request = new Confirm(context.Options.Run, number);
+        foreach (var member in log.View.Members)
+            if (member.Node != context.Self.Node) context.Send(member.Node, request);
+        Count(context.Self, number);
+    }
+
+    public void OnReply(MemberId from, ConfirmReply reply)
+    {
+        if ((reply.Run == context.Options.Run || context.HasBug(InjectedBugs.EarlierRunConfirms))
+            && (reply.Epoch <= log.View.Epoch || context.HasBug(InjectedBugs.HigherPromiseConfirms)) && Votes(from))
+            Count(from, reply.Number);
+    }
+
+    /// <summary>A majority has acknowledged a heartbeat after this replica's clock showed this reading. That confirms
+    /// the earlier requests, which nodes of 0.4.0 do not answer. Only the order of the readings matters.</summary>
+    public void OnEcho(TimeSpan reading)
+    {
+        while (_open.TryPeek(out var open) && (open.SentAt < reading || context.HasBug(InjectedBugs.AnyEchoConfirms)))
+            Confirmed = _open.Dequeue().Number;
+    }
+
+    private void Count(MemberId from, long number)
+    {
+        if (number > _replies.GetValueOrDefault(from.Node).Number) _replies[from.Node] = (from, number);
+        while (_open.TryPeek(out var open) && HasMajority(open.Number)) Confirmed = _open.Dequeue().Number;
+    }
+
+    private bool HasMajority(long request)
+    {
+        var count = 0;
+        foreach (var (member, number) in _replies.Values)
+            if (number >= request && Votes(member)) count++;
+        return count >= log.View.Majority;
+    }
+
+    private bool Votes(MemberId replica) =>
+        log.View.HasMember(replica) || context.HasBug(InjectedBugs.AnyIncarnationConfirms);
+}
