@@ -277,10 +277,14 @@ internal sealed class Backend(NodeStore own)
     private static TimeSpan TimeoutAfter(ReadStatus? status) =>
         status == ReadStatus.NotAlive ? ReadTimeout : RequestTimeout;
 
-    private Task PauseAsync(long since, TimeSpan timeout, CancellationToken cancellation) =>
-        Environment.TickCount64 - since < timeout.TotalMilliseconds
-            ? Task.Delay(RetryPause, cancellation)
-            : throw Unavailable;
+    private Task PauseAsync(long since, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var waited = TimeSpan.FromMilliseconds(Environment.TickCount64 - since);
+        if (waited >= timeout) throw Unavailable;
+        // A read that meets a view change can be served after two syncs.
+        var isEarly = timeout == ReadTimeout && waited < 3 * RetryPause;
+        return Task.Delay(isEarly ? RetryPause / 5 : RetryPause, cancellation);
+    }
 
     // Headers take the cluster id from the status. A call that began before the node had a view must ask again.
     private async Task<NodeStatus?> LearnClusterAsync()

@@ -264,7 +264,7 @@ internal sealed class Campaign(
 
     // R11: a wanted node's new incarnation takes the place of its old one.
     private MemberId CurrentIncarnation(MemberId member) => Purpose.Wanted?.Contains(member.Node) == true
-        ? _promises.Keys.FirstOrDefault(other => other.Node == member.Node && other != member && MayAdmit(other), member)
+        ? _promises.Keys.FirstOrDefault(next => next.Node == member.Node && next != member && MayAdmit(next), member)
         : member;
 
     // Without a roster the view is not joint. The old incarnation must then have stopped before the promises were made,

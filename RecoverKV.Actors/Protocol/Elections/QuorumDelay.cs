@@ -76,7 +76,7 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     public void OnPing(NodeId from, Probe ping)
     {
         if (ping.Clock == TimeSpan.Zero) return;
-        var sync = journal.SyncTimeAt(context.Now);
+        var sync = journal.SyncTimeAt(context.Now, recent: context.Options.Lease);
         context.Send(from, new ProbeReply(Epoch.Zero, 0) { Clock = ping.Clock, Sync = sync, Pause = OwnPause });
     }
 

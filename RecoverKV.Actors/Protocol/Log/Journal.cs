@@ -32,8 +32,8 @@ internal sealed class Journal(ProtocolContext context, long last)
     public TimeSpan WaitAt(TimeSpan now) => _unsynced.TryPeek(out var oldest) ? now - oldest.At : TimeSpan.Zero;
 
     /// <summary>How long a sync takes: the current one so far, or the last one while that is recent.</summary>
-    public TimeSpan SyncTimeAt(TimeSpan now) =>
-        Times.Max(WaitAt(now), now - _lastSync.At < 4 * _lastSync.Time ? _lastSync.Time : null);
+    public TimeSpan SyncTimeAt(TimeSpan now, TimeSpan? recent = null) =>
+        Times.Max(WaitAt(now), now - _lastSync.At < (recent ?? 4 * _lastSync.Time) ? _lastSync.Time : null);
 
     /// <summary>Counts an event that was read from the disk.</summary>
     public void Replayed() => Durable = ++Last;

@@ -51,8 +51,7 @@ internal sealed class HoldUps(ProtocolContext context)
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
         if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
-        if (member.Round <= member.DisconnectedIn && member.UsesShortLease && member.Contiguous < view.Batches.Last)
-            return true;
+        if (member.IsDisconnected && member.UsesShortLease && member.Contiguous < view.Batches.Last) return true;
         if (member.BehindSince is not { } since) return false;
         if (context.Now - since > view.SilenceLimit + 3 * _majorityStep + TransitTime(view)) return true;
         // Writes would have to wait for a long lease anyway.

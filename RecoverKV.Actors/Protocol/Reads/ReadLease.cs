@@ -77,8 +77,8 @@ internal sealed class ReadLease(
             || (context.HasBug(InjectedBugs.RestCountsAsLease) && rest.CoversSilenceAt(now)));
 
     /// <summary>Whether it is in-sync, and its view has had a majority as recently as the delays allow.</summary>
-    public bool IsAliveAt(TimeSpan now) => IsFit
-        && (now < _echoedUntil + context.Slack || rest.CoversSilenceAt(now) || context.HasBug(InjectedBugs.NoLeaseCheck));
+    public bool IsAliveAt(TimeSpan now) => IsFit && (now < _echoedUntil + context.Slack
+        || rest.CoversSilenceAt(now) || context.HasBug(InjectedBugs.NoLeaseCheck));
 
     /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
     /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>

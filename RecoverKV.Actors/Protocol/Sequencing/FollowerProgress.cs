@@ -80,6 +80,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>R8: the heartbeat round in which its connection last ended.</summary>
     public long? DisconnectedIn { get; set; }
 
+    public bool IsDisconnected => Round <= DisconnectedIn;
+
     /// <summary>The sequencer has not listened for this time, which therefore is no silence.</summary>
     public void Excuse(TimeSpan now, TimeSpan time) =>
         (HeardAt, ProgressAt) = (Times.Min(now, HeardAt + time), Times.Min(now, ProgressAt + time));

@@ -228,6 +228,7 @@ internal sealed class Sequencer
             case Appended appended:
                 _pace.Acknowledged(view.Acknowledged(from, appended.Contiguous, appended.Highest));
                 if (view.StalledDisks is not null) RefuseIfBlocked(view);
+                if (Array.Exists(view.Followers.InSync, f => f.IsDisconnected)) _policy.TryChangeView(view, _replica);
                 break;
             case HeartbeatAck ack:
                 OnHeartbeatAck(view, from, ack);

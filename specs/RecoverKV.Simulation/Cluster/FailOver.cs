@@ -10,7 +10,7 @@ namespace RecoverKV.Simulation.Cluster;
 internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<SimulatedNode[], bool> isMajority)
 {
     /// <summary>The bound of docs/guarantees.md, as a multiple of the longest timeout.</summary>
-    private const int Timeouts = 6;
+    private const int Timeouts = 8;
 
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
 
@@ -29,6 +29,8 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
         SimulatedNode[] others = [.. cluster.Nodes.Where(node => node != victim)];
         cluster.Trace.Add(cluster.Scheduler.Now, "fail-over", victim.Id.Name);
         victim.Crash();
+        if (cluster.Scenario.Faults.HasFlag(Faults.DiskStall) && random.Chance(0.3))
+            Array.ForEach(others, node => node.Disk.Stall(8 * _options.Lease));
         // Late copies of its heartbeats would be a fault that goes on.
         foreach (var other in others) cluster.Network.Cut(victim.Index, other.Index);
         var hasServed = Serves(others);

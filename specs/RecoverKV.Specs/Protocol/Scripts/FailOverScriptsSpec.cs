@@ -65,6 +65,19 @@ public sealed class FailOverScriptsSpec
     }
 
     [Fact]
+    public void Nor_two_candidates_that_have_each_promised_to_themselves()
+    {
+        var cluster = new LinkedCores(3) { CutOff = { 1 }, Delay = (_, _) => 60, DiskDelay = _ => 6000 };
+        var replies = cluster.Hold(packet => packet.Message is CanvassReply { Would: true });
+        cluster.Until(() => replies.DistinctBy(packet => packet.To).Count() == 2);
+        replies.ForEach(cluster.Deliver);
+        Assert.All([2, 3], node => Assert.Equal(new Promised(E(2), Node(node)), cluster[node].Journal[^1]));
+        cluster.StopHolding();
+        (cluster.Delay, cluster.DiskDelay) = ((_, _) => 0, _ => 0);
+        cluster.Until(() => cluster.InSync == "n2 n3", within: 6000 + 3000);
+    }
+
+    [Fact]
     public void A_sequencer_whose_disk_hangs_and_that_nobody_can_replace_takes_no_writes()
     {
         var cluster = new LinkedCores(1);
