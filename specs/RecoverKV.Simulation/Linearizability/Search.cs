@@ -110,7 +110,7 @@ internal sealed class Search
     {
         var path = new Stack<(Entry Entry, long[] Before)>();
         longest = [];
-        var entry = _head.Next;
+        var entry = First();
         while (_left > 0)
         {
             if (entry is { IsReturn: false })
@@ -119,7 +119,7 @@ internal sealed class Search
                 {
                     path.Push((entry, before));
                     if (_seen.Count > maxStates) return VerdictKind.Undecided;
-                    entry = _head.Next;
+                    entry = First();
                 }
                 else entry = After(entry);
             }
@@ -138,10 +138,20 @@ internal sealed class Search
         return VerdictKind.Linearizable;
     }
 
+    // An operation that changes nothing and fits now can be moved to the front of any order, so no other is tried.
+    private Entry? First()
+    {
+        for (var entry = _head.Next; entry is { IsReturn: false }; entry = entry.Next)
+            if (IsFittingRead(entry)) return entry;
+        return _head.Next;
+    }
+
+    private bool IsFittingRead(Entry entry) => Fits(entry.Operation, out var changes) && !changes;
+
     /// <summary>The next candidate: the certain ones first, then those that may never have happened.</summary>
     private Entry? After(Entry entry)
     {
-        if (entry.Match is not null) return entry.Next;
+        if (entry.Match is not null) return IsFittingRead(entry) ? null : entry.Next;
         return entry.Next is { } next && next.At <= FirstReturn() ? next : null;
     }
 

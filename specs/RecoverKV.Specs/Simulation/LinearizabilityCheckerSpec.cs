@@ -132,6 +132,13 @@ public class LinearizabilityCheckerSpec
     }
 
     [Fact]
+    public void Concurrent_reads_do_not_widen_the_search()
+    {
+        var reads = Enumerable.Range(1, 40).Select(i => Get(i, 1, 100, 0)).Append(Get(41, 1, 100, 99)).ToArray();
+        Assert.Equal(VerdictKind.NotLinearizable, Checker.Check(reads, maxStates: 100).Kind);
+    }
+
+    [Fact]
     public void A_search_without_end_is_given_up_as_undecided()
     {
         var puts = Enumerable.Range(1, 14).Select(i => Put(i, 1, 100, i, 99)).ToArray();
