@@ -88,6 +88,7 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
     /// <summary>R11: a campaign has failed, possibly because too many members have lost committed writes.</summary>
     public void NoteFailedCampaign(Campaign campaign)
     {
+        if (campaign.IsSynchronizing) _noQuorum = ("the election waits for a member to catch up", log.View.Epoch);
         if (campaign is { Base: null, Newest: { IsJoint: true } joint })
             NoteNoQuorum(joint, [.. campaign.Promises.Keys], [.. campaign.Promises.Keys]);
         if (campaign.Base is not null || campaign.LostData.Count == 0) return;

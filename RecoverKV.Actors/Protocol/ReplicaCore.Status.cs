@@ -196,8 +196,8 @@ public sealed partial class ReplicaCore
             ?? _parts.Disk.Describe(now)
             ?? (Standing == NodeStanding.Waiting ? "this node is waiting to be added to a cluster" : null)
             ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(_parts.Voter.RefusesFirstView) : null)
-            ?? WritesWaitFor(now)?.ToString()
             ?? _parts.Transfer.Describe(now)
+            ?? WritesWaitFor(now)?.ToString()
             ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason())
             ?? (Standing == NodeStanding.Learner && !IsObserver
                 ? "this learner becomes a member when it has caught up"

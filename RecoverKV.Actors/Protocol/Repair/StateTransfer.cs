@@ -143,9 +143,10 @@ internal sealed class StateTransfer(
     }
 
     /// <summary>An election needs this replica to match a donor. Nothing is served meanwhile, so a silent sender, which
-    /// may be the failed sequencer, gets no time to restart.</summary>
+    /// may be the failed sequencer, gets no time to restart, and a copy that failed is tried again soon.</summary>
     public void YieldTo(NodeId donor)
     {
+        _notBefore = Times.Min(_notBefore, context.Now + context.Options.FetchTimeout);
         if (_transfer is { Id: > 0 } transfer && transfer.Donor != donor
             && context.Now - transfer.SilentSince > ElectionTimeouts * context.FetchTimeout)
             Abandon();

@@ -91,6 +91,21 @@ public sealed class TransfersSpec
     }
 
     [Fact]
+    public void R10_an_election_does_not_wait_out_the_pause_after_a_failed_copy()
+    {
+        var kit = Begun();
+        kit.Receive(1, Page(3, At("b")));
+        Take(kit, isWritten: false);
+        kit.PromiseTo(2, epoch: 2);
+        Assert.Contains("could not be written", kit.Trouble);
+
+        var fetch = kit.Receive(2, new Synchronize(E(2), View1(1, 2), U(9), Node(2))).SentTo(2).OfType<Fetch>().First();
+        kit.Receive(2, new Compacted(E(2), fetch.Id, U(7))).Nothing();
+
+        Assert.Contains(kit.Wait(1000), Sends<FetchState>);
+    }
+
+    [Fact]
     public void R10_nothing_is_fetched_from_logs_meanwhile_and_the_tail_is_taken()
     {
         var kit = Begun();
