@@ -128,6 +128,7 @@ public sealed class AdministrationSpec
         cluster.Intercept = (node, message, reply) =>
         {
             if (message is CheckpointNode order) reply(new AdminReply(order.Id, true));
+            if (message is MembershipRequest list) reply(Listing(list, cluster.View()));
             if (message is BackupRequest part && ++parts > 1) reply(new BackupPart(part.Id, 5, chunk));
             if (message is not NodeStatusRequest request || ++statuses > 1) return false;
             reply(StatusOf(node, request, epoch: 1));
@@ -140,6 +141,26 @@ public sealed class AdministrationSpec
 
         Assert.Equal((5, 2), (Assert.Single(read), parts));
     }
+
+    [Fact]
+    public async Task No_state_is_taken_on_the_word_of_a_sequencer_that_has_been_replaced()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        cluster.Intercept = (_, message, reply) =>
+        {
+            if (message is MembershipRequest list) reply(Listing(list, cluster.View() with { Epoch = 99 }));
+            return false;
+        };
+
+        var refusal = await Assert.ThrowsAsync<NotDoneException>(
+            async () => await StateParts.ItemsAsync(client, default).ToListAsync());
+
+        Assert.Contains("no sequencer", refusal.Message);
+    }
+
+    private static MembershipReply Listing(MembershipRequest request, ClusterView view) =>
+        new(request.Id, MembershipStatus.Done, null, view);
 
     private static NodeStatus StatusOf(FakeNode node, NodeStatusRequest request, long epoch) =>
         new(request.Id, node.Id, "127.0.0.1", node.Port, 1, NodeMode.Zombie, epoch, false, null, 0, 0, 0, 0);
