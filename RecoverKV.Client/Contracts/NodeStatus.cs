@@ -12,10 +12,10 @@ public enum NodeMode
     /// same: see <see cref="NodeStatus.IsServing"/>.</summary>
     Zombie = 1,
 
-    /// <summary>The node is in-sync, but currently has no sequencer (leader) or no read lease.</summary>
+    /// <summary>The node is in-sync, but currently has no sequencer (leader) that a majority follows.</summary>
     Ready = 2,
 
-    /// <summary>The node is in-sync and holds a read lease.</summary>
+    /// <summary>The node is in-sync and answers linearizable reads.</summary>
     Alive = 3,
 }
 

@@ -13,7 +13,7 @@ internal static class Readiness
             { Figures.Standing: NodeStanding.Learner } when !IsObserver(status) =>
                 "the node is a learner, and is not promoted yet",
             { Sequencer: null } => "the node knows no sequencer",
-            { Mode: NodeMode.Ready } => "the node has no read lease",
+            { Mode: NodeMode.Ready } => "no majority has confirmed the node",
             { Gap: > 0 } => FormattableString.Invariant($"the node is catching up, and lacks {status.Gap} writes"),
             _ when IsObserver(status) => "the observer is catching up",
             _ => "the node is waiting to join the in-sync set",

@@ -346,7 +346,7 @@ internal sealed class WatchSession(
         }
     }
 
-    // The replica has no read lease, as during an election. The watch continues here if that ends soon.
+    // The replica does not serve, as during an election. The watch continues here if that ends soon.
     private void Interrupt(EtcdWatch watch)
     {
         _interruptedAt ??= Environment.TickCount64;

@@ -68,7 +68,7 @@ public sealed class ProbesSpec
     [Theory]
     [InlineData(NodeMode.Alive, "b", 0, "a peer is unreachable", null)]
     [InlineData(NodeMode.Ready, null, 0, null, "READY: the node knows no sequencer")]
-    [InlineData(NodeMode.Ready, "b", 0, null, "READY: the node has no read lease")]
+    [InlineData(NodeMode.Ready, "b", 0, null, "READY: no majority has confirmed the node")]
     [InlineData(NodeMode.Zombie, "b", 7, null, "ZOMBIE: the node is catching up, and lacks 7 writes")]
     [InlineData(NodeMode.Zombie, "b", 0, null, "ZOMBIE: the node is waiting to join the in-sync set")]
     [InlineData(NodeMode.Zombie, "b", 7, "its disk is full", "ZOMBIE: its disk is full")]
