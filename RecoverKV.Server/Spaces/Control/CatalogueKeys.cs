@@ -1,5 +1,4 @@
 using RecoverKV.Client;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -11,7 +10,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// change is conditional. The keys have the cluster id in their names, so a restored copy does not take over the
 /// original's spaces. If they are missing, this cluster's copies on the nodes replace them. Not thread-safe.
 /// </summary>
-internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
+internal sealed class CatalogueKeys(IPoolNode host, Guid cluster)
 {
     private readonly string _prefix = PrefixOf(cluster);
 
@@ -32,29 +31,24 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     /// <exception cref="RecoverKvException">The default space is not available.</exception>
     public async Task LoadAsync(CancellationToken stop)
     {
-        // Most calls find no change, and need no client.
-        var page = await host.Default.Gateway.ScanAsync(
-            Principal.Node,
-            new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
-        if (page?.Status != ReadStatus.Done) throw new NotDoneException("the default space is not available");
+        var version = await host.Root.ReadAsync(VersionKey);
         if (host.Catalogue.Own is { Catalogue.Version: > 0 } own && own.Cluster != cluster)
             await host.Catalogue.ReplaceAsync(Catalogue.Empty, cluster);
-        if (page.Items is not [var item])
+        if (version is not { } json)
         {
             _stored = default;
             return;
         }
 
-        if (Decode<CatalogueDelta>(item.Version.Value).Version == _stored.Version && _stored.Revision > 0) return;
-        await using var client = await host.Default.ConnectAsync(Principal.Node, stop);
-        var items = (await client.RangeAsync(KeyRange.Prefix(_prefix), stop)).Items.ToLookup(i => i.Key == VersionKey);
+        if (Decode<CatalogueDelta>(json).Version == _stored.Version && _stored.Revision > 0) return;
+        var items = (await host.Root.ReadAllAsync(_prefix, stop)).ToLookup(i => i.Key == VersionKey);
         if (items[true].ToList() is not [var head]) throw Conflict();
         var stored = Decode<CatalogueDelta>(head.Value);
         stored = stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] };
         await host.Catalogue.MergeAsync(stored, cluster);
         if (host.Catalogue.Current.Pool != stored.Pool)
             await host.Catalogue.ReplaceAsync(Catalogue.Empty.With(stored), cluster);
-        _stored = (stored.Version, head.ModRevision);
+        _stored = (stored.Version, head.Revision);
     }
 
     /// <summary>Writes what only the nodes' copies have.</summary>
@@ -87,8 +81,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 
     private static T Decode<T>(ReadOnlyMemory<byte> json) => NodeJson.Decode<T>(json.Span);
 
-    private static TransactionOperation Put<T>(Key key, T value) =>
-        Operation.Put(key, NodeJson.Encode(value));
+    private static StoredKey Put<T>(Key key, T value) => new(key, NodeJson.Encode(value));
 
     // A deleted record with a cluster id permits a purge. The archive of a space that was taken over by a pool without
     // one is not that pool's.
@@ -110,9 +103,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
             _prefix + (record is SpaceRecord space ? $"space/{space.Id:N}" : $"node/{((NodeRecord)record).Name}"),
             record)).ToList();
         if (isComplete) puts.Add(Put(VersionKey, delta with { Since = 0, Records = [] }));
-        var result = await host.Default.WriterOf(Principal.Node)
-            .ExecuteAsync(new Transaction([Condition.Unchanged(VersionKey, _stored.Revision)], puts, []), stop);
-        if (!result.Transaction!.Succeeded) throw Conflict();
-        if (isComplete) _stored = (delta.Version, result.Revision);
+        var revision = await host.Root.TryWriteAsync(VersionKey, _stored.Revision, puts, stop) ?? throw Conflict();
+        if (isComplete) _stored = (delta.Version, revision);
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Control;
@@ -6,7 +5,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <summary>Finds the new spaces whose creation was interrupted. Only the client's command can finish a space, because
 /// it has the administrator and the backup. No client has used such a space, so it can be deleted.
 /// Thread-safe.</summary>
-internal sealed class Creations
+internal sealed class Creations(TimeProvider time)
 {
     // A client sends its command again to a new controller. A backup may come from a pipe that stalls, but
     // a space that is being replaced must not wait for that.
@@ -14,7 +13,7 @@ internal sealed class Creations
 
     private readonly Lock _gate = new();
     private readonly List<Guid> _running = [];
-    private readonly Dictionary<Guid, Stopwatch> _idle = [];
+    private readonly Dictionary<Guid, long> _idle = [];
 
     /// <summary>Runs a step of a space's creation.</summary>
     public async Task<T> RunAsync<T>(Guid space, Func<Task<T>> step)
@@ -51,12 +50,12 @@ internal sealed class Creations
             var idle = survey.Catalogue.Spaces.Values
                 .Where(space => space.Phase != SpacePhase.Open && !_running.Contains(space.Id)).ToList();
             foreach (var id in _idle.Keys.Except(idle.Select(space => space.Id)).ToList()) _idle.Remove(id);
-            foreach (var space in idle) _idle.TryAdd(space.Id, Stopwatch.StartNew());
+            foreach (var space in idle) _idle.TryAdd(space.Id, time.GetTimestamp());
             return [.. idle.Where(IsDue).Where(survey.Catalogue.IsCertain).Select(space => space.Delete())];
         }
 
         bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
-            ? space.Name == wantedName || _idle[space.Id].Elapsed >= Founding
-            : _idle[space.Id].Elapsed >= (space.Replaces == Guid.Empty ? Restoring : Founding);
+            ? space.Name == wantedName || time.GetElapsedTime(_idle[space.Id]) >= Founding
+            : time.GetElapsedTime(_idle[space.Id]) >= (space.Replaces == Guid.Empty ? Restoring : Founding);
     }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -12,7 +11,7 @@ namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>Carries out the commands of clients. Each needs the role root in the default space, and runs once however
 /// often it is sent. Thread-safe.</summary>
-internal sealed class PoolCommands(SpaceHost host, PoolController controller, SpaceRescue rescue, FrontErrors errors)
+internal sealed class PoolCommands(IPoolNode host, PoolController controller, SpaceRescue rescue, FrontErrors errors)
 {
     private const int MaxRunning = 64, MaxRemembered = 256;
 
@@ -25,18 +24,11 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
 
     public async Task<PoolResult> HandleAsync(ReadOnlyMemory<byte> json, Principal principal, string origin)
     {
-        if (host.Default.Current?.Access is not { } access || !await access.RefreshAsync())
-            return new PoolResult(PoolStatus.Retry, "the default space is not available");
-        if (new AccessRules(access.State, principal).Check(Requirement.Root, "manage key spaces") is { } denial)
-        {
-            access.Audit.Replied(principal, origin, denial.Error, denial.Text);
-            return new PoolResult(PoolStatus.Refused, denial.Text) { AccessError = denial.Error };
-        }
-
+        if (await host.Root.AuthorizeAsync(principal, origin) is { } refusal) return refusal;
         if (Parse(json) is not { } command) return new PoolResult(PoolStatus.Refused, "the command is malformed");
         if (Start(command, principal) is not { } running)
             return new PoolResult(PoolStatus.Pending, "too many commands are running");
-        await ((Task)running.WaitAsync(ReplyWithin)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)running.WaitAsync(ReplyWithin, host.Time)).ConfigureAwait(IPoolNode.Quietly);
         if (!running.IsCompleted) return new PoolResult(PoolStatus.Pending);
         var result = await running;
         lock (_gate)
@@ -67,7 +59,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
             if (_commands.TryGetValue(command.Token, out var known)) return known;
             if (_commands.Values.Count(task => !task.IsCompleted) >= MaxRunning) return null;
             if (_commands.Count >= MaxRemembered) _commands.Remove(_commands.First(old => old.Value.IsCompleted).Key);
-            return _commands[command.Token] = Task.Run(() => RunAsync(command, principal));
+            return _commands[command.Token] = host.StartAsync(() => RunAsync(command, principal));
         }
     }
 
@@ -90,7 +82,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
                 _ => await EditAsync(command),
             };
             if (!command.IsQuery && command.Action is not (PoolAction.Upload or PoolAction.BeginRestore))
-                host.Default.Current!.Access.Audit.Administered(principal, LogSanitizer.Clean(Describe(command), 200));
+                host.Root.Audit(principal, LogSanitizer.Clean(Describe(command), 200));
             return result;
         }
         catch (SpaceException e)

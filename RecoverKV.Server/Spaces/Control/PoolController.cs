@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Client;
@@ -25,21 +24,22 @@ internal sealed class PoolController : IAsyncDisposable
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<string, long> _handedOverAt = [];
     private readonly ConcurrentDictionary<string, string> _announced = [];
-    private readonly Wakeup _wakeup = new();
-    private readonly SpaceHost _host;
+    private readonly Wakeup _wakeup;
+    private readonly IPoolNode _host;
     private readonly Action<LoggedEvent> _log;
     private readonly Task _running;
     private (CatalogueKeys Keys, Surveyor Surveyor)? _tenure;
     private ClusterView? _checked;
 
-    public PoolController(SpaceHost host, Action<LoggedEvent> log)
+    public PoolController(IPoolNode host, Action<LoggedEvent> log)
     {
         (_host, _log, Stopping) = (host, log, _stop.Token);
+        (_wakeup, Creations) = (new Wakeup(host.Time), new Creations(host.Time));
         host.Announced = node =>
         {
             if (_announced.TryAdd(node.Node.Name, node.Endpoint)) _wakeup.Signal();
         };
-        _running = Task.Run(RunAsync);
+        _running = host.StartAsync(RunAsync);
     }
 
     /// <summary>Raised after a round that has found orphaned replicas.</summary>
@@ -50,7 +50,7 @@ internal sealed class PoolController : IAsyncDisposable
     /// <summary>The latest survey; null unless this node is the controller.</summary>
     public PoolSurvey? Latest { get; private set; }
 
-    public Creations Creations { get; } = new();
+    public Creations Creations { get; }
 
     private bool HasWork =>
         _host.Catalogue.Current.Version > 0 || !_announced.IsEmpty || Latest is { Orphans.Count: > 0 };
@@ -66,14 +66,15 @@ internal sealed class PoolController : IAsyncDisposable
     public async Task<PoolSurvey> EditAsync(
         Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false, Func<PoolSurvey, bool>? until = null)
     {
-        await _turn.WaitAsync(Stopping);
+        await _turn.WaitAsync(CancellationToken.None);
         try
         {
             var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
             var survey = Latest = await surveyor.RunAsync(adopts, Stopping);
-            for (var clock = Stopwatch.StartNew(); until?.Invoke(survey) == false && clock.Elapsed < ElectionTime;)
+            for (var start = _host.Time.GetTimestamp();
+                until?.Invoke(survey) == false && _host.Time.GetElapsedTime(start) < ElectionTime;)
             {
-                await Task.Delay(100, Stopping);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), _host.Time, Stopping);
                 survey = Latest = await surveyor.RunAsync(adopts, Stopping);
             }
 
@@ -100,7 +101,7 @@ internal sealed class PoolController : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _running.ConfigureAwait(IPoolNode.Quietly);
         _stop.Dispose();
     }
 
@@ -115,8 +116,9 @@ internal sealed class PoolController : IAsyncDisposable
     // Null unless this node is the sequencer.
     private async Task<(CatalogueKeys Keys, Surveyor Surveyor)?> LoadAsync()
     {
+        Stopping.ThrowIfCancellationRequested();
         await _host.Loaded.WaitAsync(Stopping);
-        var (view, status) = (_host.Default.View, await _host.Default.Gateway.StatusAsync());
+        var (view, status) = (_host.Root.View, await _host.Root.StatusAsync());
         if (status is not { IsSequencer: true, Cluster: var cluster })
         {
             if (status?.Sequencer is { } sequencer && sequencer != _host.Self) (_checked, _tenure) = (view, null);
@@ -158,8 +160,8 @@ internal sealed class PoolController : IAsyncDisposable
     // A cluster without spaces looks for a catalogue only once in each view, or when a node asks.
     private async Task<bool> IsInChargeAsync()
     {
-        if (!HasWork && ReferenceEquals(_host.Default.View, _checked)) return false;
-        await _turn.WaitAsync(Stopping);
+        if (!HasWork && ReferenceEquals(_host.Root.View, _checked)) return false;
+        await _turn.WaitAsync(CancellationToken.None);
         try
         {
             return await LoadAsync() is not null && HasWork;
@@ -178,12 +180,12 @@ internal sealed class PoolController : IAsyncDisposable
         if (survey.Orphans.Count > 0 && _tenure is { Surveyor.AwaitsProof: false }) FoundOrphans?.Invoke(survey);
         foreach (var (name, at) in _handedOverAt)
         {
-            if (Stopwatch.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);
+            if (_host.Time.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);
         }
 
         var (spaces, moves) =
             (survey.Catalogue.Spaces, Reconciler.Handovers(survey, s => !_handedOverAt.ContainsKey(s.Name)));
-        foreach (var move in moves) _handedOverAt[move.Space] = Stopwatch.GetTimestamp();
+        foreach (var move in moves) _handedOverAt[move.Space] = _host.Time.GetTimestamp();
         await Task.WhenAll(moves.Select(
             move => _host.CallAsync(move.From, new NodeCall.HandOver(spaces[move.Space].Id, move.To), Stopping)));
         return moves.Count > 0 || spaces.Values.Any(space => space is not { Planned: null, Leaving: [] });

@@ -7,16 +7,16 @@ namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>Refuses to remove or replace a member that other spaces need, whichever API asks. Used by the default
 /// space's gateway only.</summary>
-internal sealed class RemovalGuard(SpaceHost host, PoolController controller)
+internal sealed class RemovalGuard(IPoolNode host, PoolController controller)
 {
-    private const long MaxAgeMilliseconds = 1000;
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<(string Node, long Membership), Task<(List<SpaceRisk> Risks, long At)>> _checks = [];
 
     /// <summary>The reply to a change that must not go on, or not yet; otherwise null.</summary>
     public MembershipReply? Check(MembershipRequest request)
     {
-        var view = host.Default.View!;
+        var view = host.Root.View!;
         var node = request.Action == MembershipAction.Replace ? request.Replaces : request.Node;
         if (request.Action is not (MembershipAction.Remove or MembershipAction.Replace)
             || view.AllNodes.All(listed => listed.Node != node))
@@ -26,12 +26,13 @@ internal sealed class RemovalGuard(SpaceHost host, PoolController controller)
             return null;
         foreach (var (old, done) in _checks.Where(entry => entry.Value.IsCompleted))
         {
-            if (!done.IsCompletedSuccessfully || Environment.TickCount64 - done.Result.At > MaxAgeMilliseconds)
+            if (!done.IsCompletedSuccessfully || host.Time.GetElapsedTime(done.Result.At) > MaxAge)
                 _checks.Remove(old);
         }
 
         var key = (node, view.MembershipVersion);
-        if (!_checks.TryGetValue(key, out var check)) check = _checks[key] = Task.Run(() => CheckAsync(node, view));
+        if (!_checks.TryGetValue(key, out var check))
+            check = _checks[key] = host.StartAsync(() => CheckAsync(node, view));
         if (!check.IsCompletedSuccessfully)
             return new MembershipReply(request.Id, MembershipStatus.Pending, "the key spaces are being checked");
         if (check.Result.Risks is not [_, ..] risks) return null;
@@ -47,6 +48,6 @@ internal sealed class RemovalGuard(SpaceHost host, PoolController controller)
             [node, .. view.Learners.Where(n => n.Node != node).Select(learner => learner.Replaces).OfType<string>()];
         List<SpaceRisk> risks = [];
         await controller.EditAsync(_ => [], until: found => (risks = Impact.OfRemoving(found, leaving, [])) is []);
-        return (risks, Environment.TickCount64);
+        return (risks, host.Time.GetTimestamp());
     }
 }

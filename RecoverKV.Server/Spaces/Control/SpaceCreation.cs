@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Hosting;
@@ -8,7 +7,7 @@ using RecoverKV.Server.Spaces.Planning;
 namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>The steps that create a space, empty or from a backup. Each can be repeated. Thread-safe.</summary>
-internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
+internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
 {
     // The first call to a node opens a connection and loads code, which a busy machine may not finish in one survey.
     private static readonly TimeSpan FirstResponseWithin = TimeSpan.FromSeconds(15);
@@ -17,17 +16,17 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
     /// the sequencer.</summary>
     public async Task CheckUpgradedAsync()
     {
-        for (var clock = Stopwatch.StartNew(); host.Catalogue.Current.Version == 0;)
+        for (var start = host.Time.GetTimestamp(); host.Catalogue.Current.Version == 0;)
         {
             var survey = await controller.EditAsync(_ => []);
             if (survey.Catalogue.Version > 0
                 || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
                 return;
-            if (clock.Elapsed >= FirstResponseWithin)
+            if (host.Time.GetElapsedTime(start) >= FirstResponseWithin)
                 throw new SpaceException(
                     SpaceError.NeedsUpgrade,
                     $"the first key space needs all nodes running and upgraded: {node.Problem}");
-            await Task.Delay(350, controller.Stopping);
+            await Task.Delay(TimeSpan.FromMilliseconds(350), host.Time, controller.Stopping);
         }
     }
 
@@ -64,7 +63,7 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
 
         var prepare = new NodeCall.Prepare(
             command.SpaceId, command.Bump, command.Administrator, command.PasswordHash,
-            host.Default.Current!.Access.State.IsEnabled,
+            host.Root.IsAuthEnabled,
             principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
         return await OpenAsync(command, prepare);
     }

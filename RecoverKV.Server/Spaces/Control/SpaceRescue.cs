@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Client;
@@ -12,7 +13,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// shares no peer, client or archive with replicas that may run elsewhere. An adoption is a rescue that refuses to lose
 /// a write. Thread-safe.
 /// </summary>
-internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Action<LoggedEvent> log)
+internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Action<LoggedEvent> log)
 {
     private const long DefaultBump = 1_000_000_000;
     private const int MaxAttempts = 3;
@@ -32,18 +33,23 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
             || records.Any(r => r.Phase != SpacePhase.Deleted || r.Cluster != Guid.Empty));
         var names = survey.Orphans.DistinctBy(orphan => orphan.Space.Name).Where(orphan => orphan.IsComplete)
             .Select(orphan => orphan.Space.Name).Except(used.Select(records => records.Key));
-        var options = new ParallelOptions { MaxDegreeOfParallelism = 2, CancellationToken = controller.Stopping };
-        _adopting = Parallel.ForEachAsync(names, options, async (name, stop) =>
+        var waiting = new ConcurrentQueue<string>(names);
+        _adopting = Task.WhenAll(host.StartAsync(AdoptAsync), host.StartAsync(AdoptAsync));
+
+        async Task AdoptAsync()
         {
-            try
+            while (waiting.TryDequeue(out var name))
             {
-                await RunAsync(new PoolCommand(PoolAction.Adopt, Guid.NewGuid(), name) { SpaceId = Guid.NewGuid() });
+                try
+                {
+                    await RunAsync(new PoolCommand(PoolAction.Adopt, host.NewId(), name) { SpaceId = host.NewId() });
+                }
+                catch (Exception e) when (!controller.Stopping.IsCancellationRequested)
+                {
+                    _problems.Report($"Cannot adopt {name} (see `recoverkv pool adopt`): {e.Message}");
+                }
             }
-            catch (Exception e) when (!stop.IsCancellationRequested)
-            {
-                lock (_problems) _problems.Report($"Cannot adopt {name} (see `recoverkv pool adopt`): {e.Message}");
-            }
-        });
+        }
     }
 
     public Task<PoolResult> RunAsync(PoolCommand command) => controller.Creations.RunAsync(command.SpaceId, async () =>

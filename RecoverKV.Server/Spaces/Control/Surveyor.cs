@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
@@ -13,7 +12,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <param name="cluster">The id of the default space.</param>
 /// <param name="announced">The addresses of the nodes that wait for a controller. One stays while it has orphaned
 /// replicas.</param>
-internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionary<string, string> announced)
+internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionary<string, string> announced)
 {
     // A node that is known to be down holds a round up only briefly. Its response counts for the next one.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3), Brief = TimeSpan.FromMilliseconds(200);
@@ -26,7 +25,7 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
         public long Version { get; set; }
         public Task<NodeResponse>? Call { get; set; }
         public NodeResponse Last { get; set; } = new();
-        public Stopwatch Down { get; } = new();
+        public long? DownAt { get; set; }
     }
 
     /// <summary>Whether this cluster seems to be restored in the place of a former one, but has no proof yet.</summary>
@@ -55,7 +54,7 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
         // spare that still runs them shows that this is their network.
         if (host.Settings.Archive is not null && !Array.Exists(nodes, node => node.Report is { IsForeign: true }))
             return null;
-        var members = host.Default.View!.Nodes;
+        var members = host.Root.View!.Nodes;
         var offered = nodes.Select(node => _peers[node.Name].Last.Former).OfType<CatalogueDelta>()
             .Select(Catalogue.Empty.With)
             .Where(former => former.HasMajority(old => members.Any(member => member.Node == old.Name
@@ -71,15 +70,15 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
 
     private IEnumerable<SurveyedNode> Nodes(Catalogue catalogue)
     {
-        var node = host.Default.Current!;
+        var node = host.Root;
         var hosts = catalogue.ById.Values.SelectMany(space => space.Hosts).ToHashSet();
         return node.View!.AllNodes.Where(n => !n.IsUnnamed)
             .Select(n => Of(n.Node, n.Endpoint, n.IsObserver ? NodeRole.Outside : NodeRole.Member))
-            .Concat(node.Network.Pool.Where(n => n.IsSpare).Select(n => Of(n.Node, n.Address, NodeRole.Spare)))
+            .Concat(node.Gossip.Where(n => n.IsSpare).Select(n => Of(n.Node, n.Address, NodeRole.Spare)))
             .Concat(catalogue.Nodes.Values.Where(n => n.Role == NodeRole.Member)
                 .Select(n => Of(n.Name, n.Address, NodeRole.Outside)))
             .Concat(hosts.Select(name => Of(name, catalogue.Nodes[name].Address, null)))
-            .Concat(announced.Select(n => Of(n.Key, n.Value, null)))
+            .Concat(announced.Select(n => Of(n.Key, n.Value, null)).OrderBy(n => n.Name, StringComparer.Ordinal))
             .DistinctBy(n => n.Name);
 
         SurveyedNode Of(string name, string address, NodeRole? role)
@@ -104,21 +103,21 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
             Member.Parse($"{node.Name}@{node.Record.Address}")!,
             new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts),
             Timeout, stop);
-        await ((Task)(peer.Down.IsRunning ? call.WaitAsync(Brief, stop) : call))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)(peer.DownAt is null ? call : call.WaitAsync(Brief, host.Time, stop)))
+            .ConfigureAwait(IPoolNode.Quietly);
         if (call.IsCompleted) (peer.Last, peer.Call) = (await call, null);
         if (peer.Last.Report is not { Orphans: [_, ..] }) announced.TryRemove(node.Name, out _);
         if (peer.Last.Report is not { } report)
         {
-            peer.Down.Start();
+            var downFor = host.Time.GetElapsedTime(peer.DownAt ??= host.Time.GetTimestamp());
             // It may return with an empty disk.
             peer.Version = 0;
             // An address from gossip counts only once the node has responded there.
             var known = catalogue.Nodes.GetValueOrDefault(node.Name, node.Record) with { Role = node.Record.Role };
-            return node with { Record = known, Problem = peer.Last.Failure, DownFor = peer.Down.Elapsed };
+            return node with { Record = known, Problem = peer.Last.Failure, DownFor = downFor };
         }
 
-        peer.Down.Reset();
+        peer.DownAt = null;
         peer.Version = report.Version;
         // A node of 0.3.0 does not know which cluster its catalogue belongs to.
         if (catalogue.Version > 0 || report.Default is not null || peer.Last.Delta?.Pool == cluster)

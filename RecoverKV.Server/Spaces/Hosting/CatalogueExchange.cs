@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Links;
@@ -8,7 +7,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>Decides whose catalogue this node follows, and looks for changes while no controller calls. A restored copy
 /// has the pool's credentials, so a node changes over only by what it has found out itself. Thread-safe.</summary>
-internal sealed class CatalogueExchange(SpaceHost host)
+internal sealed class CatalogueExchange(IPoolNode host)
 {
     private static readonly TimeSpan FetchInterval = TimeSpan.FromSeconds(15), Silence = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -23,7 +22,7 @@ internal sealed class CatalogueExchange(SpaceHost host)
     public async Task<bool> TakeAsync(NodeCall.Sync sync)
     {
         var ((own, owner), delta) = (host.Catalogue.Own, sync.Delta);
-        var cluster = host.Default.Current!.Cluster;
+        var cluster = host.Root.Cluster;
         if (cluster != Guid.Empty && cluster != sync.Cluster) throw Foreign();
         var follows = own.Version == 0 || owner == sync.Cluster && (delta.Version == 0 || delta.Pool == own.Pool);
         if (follows)
@@ -38,8 +37,27 @@ internal sealed class CatalogueExchange(SpaceHost host)
             follows = true;
         }
 
-        (_syncedAt, IsSynced) = (Stopwatch.GetTimestamp(), follows && host.Catalogue.Current.Version >= delta.Version);
+        (_syncedAt, IsSynced) = (host.Time.GetTimestamp(), follows && host.Catalogue.Current.Version >= delta.Version);
         return follows;
+    }
+
+    /// <summary>The response to a controller, after <see cref="TakeAsync"/>.</summary>
+    /// <param name="sync">Its call.</param>
+    /// <param name="report">The node's report, without the orphans.</param>
+    /// <param name="stored">The replicas on its disk.</param>
+    public NodeResponse Respond(NodeCall.Sync sync, NodeReport report, IEnumerable<SpaceRecord> stored)
+    {
+        var (own, follows) = (host.Catalogue.Current, !report.IsForeign);
+        var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
+        var orphans = host.Catalogue.Identify(stored)
+            .Where(space => !own.Decides(space) || !follows && space.Hosts.Contains(host.Self))
+            .Select(space => new OrphanReport(space, !follows));
+        return new NodeResponse
+        {
+            Delta = follows ? own.After(sync.Delta.Version) : null,
+            Former = sync.Delta.Version == 0 ? former?.After(0) : null,
+            Report = report with { Version = follows ? report.Version : 0, Orphans = [.. orphans] },
+        };
     }
 
     /// <summary>Whether a cluster runs under the names and at the addresses of a majority of a catalogue's members.
@@ -51,14 +69,15 @@ internal sealed class CatalogueExchange(SpaceHost host)
     /// may have been deleted or replaced while this node was away.</summary>
     public async Task FetchAsync(CancellationToken stop)
     {
-        if (_fetchedAt != 0 && Stopwatch.GetElapsedTime(Math.Max(_fetchedAt, _syncedAt)) < FetchInterval) return;
-        _fetchedAt = Stopwatch.GetTimestamp();
+        if (_fetchedAt != 0 && host.Time.GetElapsedTime(Math.Max(_fetchedAt, _syncedAt)) < FetchInterval) return;
+        _fetchedAt = host.Time.GetTimestamp();
         var copy = host.Catalogue.Own;
         var (own, owner) = copy;
         // A node without replicas may have left the pool long ago.
         var hosts = own.Spaces.Values.SelectMany(space => space.Nodes).ToHashSet();
         var peers = own.Nodes.Values.Where(node => node.Name != host.Self).Shuffle()
-            .OrderByDescending(node => (node.Role == NodeRole.Member, hosts.Contains(node.Name))).Take(12);
+            .OrderByDescending(node => (node.Role == NodeRole.Member, hosts.Contains(node.Name))).Take(12)
+            .OrderBy(node => node.Name, StringComparer.Ordinal);
         var deltas = (await Task.WhenAll(peers.Select(async node => (node.Name,
             (await host.CallAsync(own.Addresses[node.Name], new NodeCall.Fetch(own.Version), Timeout, stop)).Delta))))
             .ToDictionary();
@@ -76,21 +95,21 @@ internal sealed class CatalogueExchange(SpaceHost host)
     /// itself.</summary>
     public async Task AnnounceAsync(CancellationToken stop)
     {
-        if (_syncedAt != 0 && Stopwatch.GetElapsedTime(_syncedAt) < Silence) return;
-        var (catalogue, node) = (host.Catalogue.Current, host.Default.Current!);
-        if (!host.Runners.Any() && (IsSynced && catalogue.Version == 0
-            ? !Directory.Exists(host.Catalogue.Root)
+        if (_syncedAt != 0 && host.Time.GetElapsedTime(_syncedAt) < Silence) return;
+        var (catalogue, node) = (host.Catalogue.Current, host.Root);
+        if (!host.HasReplicas && (IsSynced && catalogue.Version == 0
+            ? !host.Catalogue.HasFiles
             : catalogue.Version > 0))
             return;
         var members = node.View is { Epoch: > 0 } view
             ? view.Nodes.Select(member => Member.Parse($"{member.Node}@{member.Endpoint}"))
-            : node.Network.Pool.Where(member => !member.IsSpare)
+            : node.Gossip.Where(member => !member.IsSpare)
                 .Select(member => Member.Parse($"{member.Node}@{member.Address}"))
                 .Union(catalogue.Members.Select(member => catalogue.Addresses[member.Name]));
         // A spare at a new address has no catalogue, and gossip may admit it only much later.
         if (node.View is { Epoch: 0 } && catalogue.Version == 0 && host.Catalogue.Former.Count > 0)
         {
-            var contacts = await Task.WhenAll(host.Settings.Pool.Contacts.Select(host.Links.ProbeAsync));
+            var contacts = await Task.WhenAll(host.Settings.Pool.Contacts.Select(host.ProbeAsync));
             members = members.Union(contacts.Select(identity => identity?.Member));
         }
 
@@ -105,7 +124,7 @@ internal sealed class CatalogueExchange(SpaceHost host)
         var found = await ProbeAsync(own);
         if (own.HasMajority(node => found[node.Name] == sync.Cluster)) return true;
         // Without that proof, this node's own contacts must have led it to the new cluster.
-        if (host.Default.Current!.Pool!.Membership.Cluster != sync.Cluster || found.ContainsValue(owner))
+        if (host.Root.Joined != sync.Cluster || found.ContainsValue(owner))
             throw Foreign();
         return sync.Adopts || sync.Delta.Pool == own.Pool || sync.Delta.Records.OfType<SpaceRecord>()
             .Any(space => space.Phase != SpacePhase.Deleted && own.Spaces.ContainsKey(space.Name));
@@ -118,11 +137,11 @@ internal sealed class CatalogueExchange(SpaceHost host)
             (node.Name, catalogue.Addresses[node.Name] is { } at ? await ClusterAtAsync(at) : Guid.Empty))))
             .ToDictionary();
 
-        async Task<Guid> ClusterAtAsync(Member at) => await host.Links.ProbeAsync(new(at.Host, at.Port)) switch
+        async Task<Guid> ClusterAtAsync(Member at) => await host.ProbeAsync(new(at.Host, at.Port)) switch
         {
             { IsInCluster: true } identity when identity.Member.Node == at.Node => identity.Cluster,
             // A single node without a secret accepts no probe.
-            null when at == host.Settings.Self => host.Default.Current!.Cluster,
+            null when at == host.Settings.Self => host.Root.Cluster,
             _ => Guid.Empty,
         };
     }

@@ -1,7 +1,6 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -9,12 +8,10 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// <summary>A node's copy of the catalogue, from which its spaces start and serve while the default space is down. A
 /// copy that belongs to another default space is quarantined, and only describes the orphaned replicas.
 /// Thread-safe.</summary>
-internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> log)
+internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> log, ICatalogueFiles? files = null)
 {
-    private const string FormerPrefix = "former-catalogue-";
-
     private readonly Lock _gate = new();
-    private readonly RepeatedProblem _problems = new(LogEvents.CatalogueFailed, log);
+    private readonly ICatalogueFiles _files = files ?? new CatalogueFiles(RootOf(settings), log);
     private volatile Copy _copy = new(Catalogue.Empty, Guid.Empty);
     private volatile Catalogue[] _former = [];
     private long _saved;
@@ -36,9 +33,10 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     public IReadOnlyList<Catalogue> Former => _former;
 
     /// <summary>The directory of all key spaces. It exists only in a pool that has had one.</summary>
-    public string Root { get; } = Path.Combine(settings.Data, DirectoryContents.Spaces);
+    public string Root { get; } = RootOf(settings);
 
-    private string FilePath => Path.Combine(Root, CatalogueFile.Name);
+    /// <inheritdoc cref="ICatalogueFiles.Exist"/>
+    public bool HasFiles => _files.Exist;
 
     /// <summary>The data directory of this node's replica of a space.</summary>
     public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, space.Directory);
@@ -50,27 +48,27 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     public SpaceRecord RecordOf(Guid space) =>
         Current.ById.GetValueOrDefault(space) ?? _former.First(old => old.ById.ContainsKey(space)).ById[space];
 
+    /// <summary>The latest records of the replicas on the disk, of which only the directories are known.</summary>
+    public IEnumerable<SpaceRecord> Identify(IEnumerable<SpaceRecord> found)
+    {
+        Catalogue[] all = [Current, .. _former];
+        return found.Select(space => all.Select(one => one.FindByDirectory(space)).OfType<SpaceRecord>()
+            .FirstOrDefault(space));
+    }
+
     /// <summary>Reads the files. Without a usable copy, the node waits for the controller's.</summary>
     /// <param name="cluster">The default space in the data directory. A spare has none, and only its address tells it
     /// from a copy of itself.</param>
     public void Load(Guid cluster)
     {
-        if (!Directory.Exists(Root)) return;
-        Try($"Cannot list {Root}", () =>
-        {
-            foreach (var file in Directory.GetFiles(Root, $"{FormerPrefix}*").OrderBy(File.GetLastWriteTimeUtc))
-                Try($"Cannot read {file}", () => _former = [CatalogueFile.Read(file).Catalogue, .. _former]);
-        });
-        if (!File.Exists(FilePath)) return;
-        Try($"Cannot read {FilePath}, so key spaces start once the default space serves", () =>
-        {
-            var (catalogue, owner) = CatalogueFile.Read(FilePath);
-            var isOwn = cluster == Guid.Empty
-                ? catalogue.Addresses.GetValueOrDefault(settings.Self.Node.Name)?.IsWhere(settings.Self) == true
-                : cluster == owner;
-            if (isOwn) (_copy, _saved) = (new Copy(catalogue, owner), catalogue.Version);
-            else Quarantine(new Copy(catalogue, owner));
-        });
+        if (!HasFiles) return;
+        _former = [.. _files.ReadFormer().Select(former => former.Catalogue)];
+        if (_files.Read() is not { } copy) return;
+        var isOwn = cluster == Guid.Empty
+            ? copy.Catalogue.Addresses.GetValueOrDefault(settings.Self.Node.Name)?.IsWhere(settings.Self) == true
+            : cluster == copy.Cluster;
+        if (isOwn) (_copy, _saved) = (copy, copy.Catalogue.Version);
+        else Quarantine(copy);
     }
 
     /// <summary>Takes the changes of its own default space, and stores them. A full disk does not hold them back,
@@ -90,9 +88,11 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         Store(catalogue, cluster);
     });
 
+    private static string RootOf(NodeSettings node) => Path.Combine(node.Data, DirectoryContents.Spaces);
+
     private async Task ChangeAsync(Action change)
     {
-        await OwnThread.Run(() =>
+        await _files.RunAsync(() =>
         {
             lock (_gate) change();
         });
@@ -106,30 +106,13 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             LogEvents.CatalogueQuarantined,
             $"The catalogue of key spaces from the cluster {copy.Cluster} is quarantined, because the cluster or this "
             + "node's address has changed. Its replicas are kept, and run if the controller lists them."));
-        Try($"Cannot rename {FilePath}", () =>
-            DurableFiles.Move(FilePath, Path.Combine(Root, $"{FormerPrefix}{copy.Cluster:N}")));
+        _files.Quarantine(copy.Cluster);
     }
 
     private void Store(Catalogue catalogue, Guid cluster)
     {
-        if (catalogue.Version > _saved)
-            Try($"Cannot write {FilePath} (will retry)", () =>
-            {
-                CatalogueFile.Write(Root, catalogue, cluster);
-                _saved = catalogue.Version;
-            });
-        _copy = new Copy(catalogue, cluster);
-    }
-
-    private void Try(string failure, Action work)
-    {
-        try
-        {
-            work();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _problems.Report($"{failure}: {e.Message}");
-        }
+        var copy = new Copy(catalogue, cluster);
+        if (catalogue.Version > _saved && _files.TryWrite(copy)) _saved = catalogue.Version;
+        _copy = copy;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     // A new controller asks again while the work for the previous one may still run.
     private readonly ConcurrentDictionary<Guid, Lazy<Task>> _foundings = [];
     private readonly SpaceBackups _backups = new(host);
-    private long _defaultBytes;
+    private readonly NodeReporter _reporter = new(host);
 
     public async Task<byte[]> ServeAsync(ReadOnlyMemory<byte> json)
     {
@@ -65,7 +65,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         switch (call)
         {
             case NodeCall.Sync sync:
-                return await SyncAsync(sync);
+                return await _reporter.SyncAsync(sync);
             case NodeCall.Fetch fetch:
                 return new NodeResponse { Delta = host.Catalogue.Own.After(fetch.Since) };
             case NodeCall.Announce announce when Member.Parse(announce.Node) is { } node:
@@ -137,54 +137,5 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             var data = host.Catalogue.DirectoryOf(call.Space);
             lock (_inspecting) return new NodeResponse { Remains = SpaceFiles.Inspect(data, call.View) };
         });
-    }
-
-    private OrphanReport[] FindOrphans(Catalogue own, bool follows)
-    {
-        var known = host.Catalogue.Former.Prepend(own).SelectMany(catalogue => catalogue.ById.Values)
-            .ToLookup(space => space.Directory);
-        return
-        [
-            .. SpaceFiles.List(host.Catalogue.Root).Select(found => known[found.Directory].FirstOrDefault(found))
-                .Where(space => !own.Decides(space) || !follows && space.Hosts.Contains(host.Self))
-                .Select(space => new OrphanReport(space, !follows)),
-        ];
-    }
-
-    private async Task<NodeResponse> SyncAsync(NodeCall.Sync sync)
-    {
-        var follows = await host.Exchange.TakeAsync(sync);
-        var (own, settings) = (host.Catalogue.Current, host.Settings);
-        var replicas = await Task.WhenAll((follows ? host.Runners : []).Select(async runner =>
-            runner.Replica is { } replica
-                ? await replica.ReportAsync()
-                : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
-        var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
-        var first = await host.DefaultSpace.ReportAsync();
-        if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
-        (bool IsOpen, int Port)[] ports =
-        [
-            (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),
-            (settings.Http.Enabled, settings.Http.Port), (settings.Grpc.Enabled, settings.Grpc.Port),
-            (settings.ActorApi.Enabled, settings.ActorApi.Port),
-        ];
-        return new NodeResponse
-        {
-            Delta = follows ? own.After(sync.Delta.Version) : null,
-            Former = sync.Delta.Version == 0 ? former?.After(0) : null,
-            Report = new NodeReport(
-                follows ? own.Version : 0, settings.Pool.Zone, host.CapacityBeside(_defaultBytes),
-                settings.Etcd.SpacePortOffset, [.. ports.Where(port => port.IsOpen).Select(port => port.Port)],
-                replicas)
-            {
-                Default = first,
-                IsForeign = !follows,
-                MaxReplicas = settings.Pool.MaxReplicas,
-                Orphans = await OwnThread.Run(() => FindOrphans(own, follows)),
-                DiskCapacity = SpaceDisk.CapacityOf(
-                    settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,
-                    replicas.Sum(r => r.DiskBytes)),
-            },
-        };
     }
 }

@@ -4,7 +4,6 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Server.Store;
 
@@ -82,7 +81,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         }
 
         var space = Record;
-        if (space.Phase == SpacePhase.Restoring && space.Nodes[0] == host.Self && !Directory.Exists(Data))
+        if (space.IsRestoredOn(host.Self) && !Directory.Exists(Data))
         {
             Problem = "it is waiting for the backup";
             return Busy;
@@ -112,7 +111,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             // The replicas that run already get their sequencers first.
             for (var i = 0; i < 20 && IsNodeBusy; i++) await Task.Delay(Busy / 4, stop);
             var space = Record;
-            var founders = space.Phase == SpacePhase.Founding ? space.Nodes : [];
+            var founders = space.Founders();
             var settings = host.Settings.ForSpace(
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
             replica = new HostedSpace(host, new NodeStore(settings), logger);
@@ -162,23 +161,13 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
     private async Task<bool> TryRetireAsync(CancellationToken stop)
     {
-        if (!await IsUnwantedAsync(stop)) return false;
+        if (!await host.IsUnwantedAsync(Record, stop)) return false;
         await StopAsync();
         // While it ran, a sequencer with an old catalogue could have made it a member again.
-        if (!await IsUnwantedAsync(stop)) return false;
+        if (!await host.IsUnwantedAsync(Record, stop)) return false;
         await OwnThread.Run(() => SpaceFiles.Delete(Data));
         var reason = Record.Phase == SpacePhase.Deleted ? "the space is deleted" : "the replica has moved";
         _log(new LoggedEvent(LogEvents.SpaceDataDeleted, $"Deleted {Data}, because {reason}"));
         return true;
-    }
-
-    private async Task<bool> IsUnwantedAsync(CancellationToken stop)
-    {
-        var space = Record;
-        if (space.Phase == SpacePhase.Deleted) return true;
-        if (space.Nodes.Contains(host.Self) || space.Leaving.Contains(host.Self)) return false;
-        var responses =
-            await Task.WhenAll(space.Nodes.Select(node => host.CallAsync(node, new NodeCall.ListNodes(id), stop)));
-        return Array.Exists(responses, response => response.Nodes?.Contains(host.Self) == false);
     }
 }

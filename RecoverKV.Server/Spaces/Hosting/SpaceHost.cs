@@ -4,6 +4,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -13,7 +14,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>The spaces of this node: the default one, and the replicas that the catalogue gives it.
 /// Thread-safe.</summary>
-internal sealed class SpaceHost : IAsyncDisposable
+internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
 {
     private const long MinDefaultQuota = 16 * 1024 * 1024;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), Interval = TimeSpan.FromSeconds(1);
@@ -32,7 +33,7 @@ internal sealed class SpaceHost : IAsyncDisposable
     public SpaceHost(NodeStore node, NodeLogger log)
     {
         (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
-        DefaultSpace = new HostedSpace(this, node, log);
+        (DefaultSpace, Root) = (new HostedSpace(this, node, log), new PoolRoot(node));
         _defaultRecord = new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [Self]);
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
@@ -60,10 +61,14 @@ internal sealed class SpaceHost : IAsyncDisposable
 
     public CatalogueExchange Exchange { get; }
 
-    /// <summary>Takes the nodes that wait for a controller.</summary>
+    public IPoolRoot Root { get; }
+
+    public TimeProvider Time => TimeProvider.System;
+
+    public bool HasReplicas => !_runners.IsEmpty;
+
     public Action<Member>? Announced { get; set; }
 
-    /// <summary>Completes when the catalogue has been read from the disk.</summary>
     public Task Loaded => _loaded.Task;
 
     public SpaceLinks Links => _links.Value;
@@ -128,11 +133,17 @@ internal sealed class SpaceHost : IAsyncDisposable
             ? RebuildState.NoCatalogue
         : RebuildState.Done;
 
-    /// <summary>Calls a node of the catalogue.</summary>
+    public Guid NewId() => Guid.NewGuid();
+
+    public Task StartAsync(Func<Task> work) => Task.Run(work);
+
+    public Task<T> StartAsync<T>(Func<Task<T>> work) => Task.Run(work);
+
+    public Task<NodeIdentity?> ProbeAsync(ContactPoint at) => Links.ProbeAsync(at);
+
     public Task<NodeResponse> CallAsync(string node, NodeCall call, CancellationToken stop) =>
         CallAsync(Catalogue.Find(node), call, CallTimeout, stop);
 
-    /// <summary>Calls a node, which may be this one. A failure is in the response.</summary>
     public async Task<NodeResponse> CallAsync(Member? node, NodeCall call, TimeSpan timeout, CancellationToken stop)
     {
         if (node is null) return new NodeResponse("the catalogue has no address of that node", SpaceError.Unavailable);
@@ -193,7 +204,7 @@ internal sealed class SpaceHost : IAsyncDisposable
             if (since == 0) _rebuilds = copy.Catalogue.Version == 0 ? null : new Rebuilds(this, stop);
             seen = copy;
             // A cluster that has never had a key space opens no link.
-            var isInPool = copy.Catalogue.Version > 0 || Settings.Pool.IsSpare || Directory.Exists(Catalogue.Root);
+            var isInPool = copy.Catalogue.Version > 0 || Settings.Pool.IsSpare || Catalogue.HasFiles;
             if (isInPool && announcing.IsCompleted) announcing = Exchange.AnnounceAsync(stop);
             await _wakeup.PauseAsync(isInPool ? Interval : Timeout.InfiniteTimeSpan, stop);
         }
@@ -213,8 +224,7 @@ internal sealed class SpaceHost : IAsyncDisposable
         foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id)))
         {
             var mayHaveFiles = space.Version > seen || ended.Contains(space.Id);
-            if (space.Nodes.Contains(Self) || space.Leaving.Contains(Self)
-                || mayHaveFiles && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
+            if (space.RunsOn(Self) || mayHaveFiles && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
                 var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
                 var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);

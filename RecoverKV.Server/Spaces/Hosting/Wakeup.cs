@@ -1,21 +1,21 @@
-using System.Threading.Channels;
-
 namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>Ends the pause of one loop early. A signal that comes between two pauses ends the next.</summary>
-internal sealed class Wakeup
+internal sealed class Wakeup(TimeProvider? clock = null)
 {
-    private readonly Channel<bool> _signals = Channel.CreateBounded<bool>(1);
-    private Task? _waiting;
+    private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public void Signal() => _signals.Writer.TryWrite(true);
+    public void Signal() => Volatile.Read(ref _ended).TrySetResult();
 
     /// <exception cref="OperationCanceledException">The loop should end.</exception>
     public async Task PauseAsync(TimeSpan time, CancellationToken stop)
     {
-        _waiting ??= _signals.Reader.ReadAsync(CancellationToken.None).AsTask();
-        await _waiting.WaitAsync(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_waiting.IsCompleted) _waiting = null;
+        using ((clock ?? TimeProvider.System).CreateTimer(End, _ended, time, Timeout.InfiniteTimeSpan))
+        using (stop.UnsafeRegister(End, _ended))
+            await _ended.Task;
+        Interlocked.Exchange(ref _ended, new(TaskCreationOptions.RunContinuationsAsynchronously));
         stop.ThrowIfCancellationRequested();
     }
+
+    private static void End(object? pause) => ((TaskCompletionSource)pause!).TrySetResult();
 }

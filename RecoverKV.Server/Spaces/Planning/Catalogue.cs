@@ -110,7 +110,7 @@ internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, Catal
 
 /// <summary>The key spaces and nodes of a pool. The default space orders its changes, and every node keeps a copy.
 /// Records are never removed, so two copies merge by taking the later version of each. Immutable.</summary>
-internal sealed record Catalogue
+internal sealed class Catalogue
 {
     /// <summary>What is added to the version when the nodes' copies replace the keys in the default space.</summary>
     public const long RepairGap = 1_000_000;
@@ -129,7 +129,8 @@ internal sealed record Catalogue
     /// <summary>All spaces that there have been.</summary>
     public ImmutableDictionary<Guid, SpaceRecord> ById { get; private init; } = [];
 
-    public ImmutableDictionary<string, NodeRecord> Nodes { get; private init; } = [];
+    public ImmutableSortedDictionary<string, NodeRecord> Nodes { get; private init; } =
+        ImmutableSortedDictionary.Create<string, NodeRecord>(StringComparer.Ordinal);
 
     /// <summary>The nodes with their parsed addresses, which every message between replicas needs.</summary>
     public ImmutableDictionary<string, Member?> Addresses { get; private init; } = [];
@@ -137,6 +138,11 @@ internal sealed record Catalogue
     /// <summary>The members of the default space; in a catalogue of 0.3.0, all nodes.</summary>
     public List<NodeRecord> Members => Nodes.Values.Where(node => node.Role == NodeRole.Member).ToList()
         is [_, ..] members ? members : [.. Nodes.Values];
+
+    private ILookup<string, SpaceRecord> ByDirectory => field ??= ById.Values.ToLookup(space => space.Directory);
+
+    /// <summary>The record of a replica's directory, whose name has only a part of the id.</summary>
+    public SpaceRecord? FindByDirectory(SpaceRecord found) => ByDirectory[found.Directory].FirstOrDefault();
 
     /// <summary>False for a record from before a repair: a node that was down may know a later one.</summary>
     public bool IsCertain(SpaceRecord space) => Version - space.Version < RepairGap;

@@ -1,0 +1,42 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Tells the controller about this node's replicas and capacity. Thread-safe.</summary>
+internal sealed class NodeReporter(SpaceHost host)
+{
+    private long _defaultBytes;
+
+    public async Task<NodeResponse> SyncAsync(NodeCall.Sync sync)
+    {
+        var follows = await host.Exchange.TakeAsync(sync);
+        var (version, settings) = (host.Catalogue.Current.Version, host.Settings);
+        var replicas = await Task.WhenAll((follows ? host.Runners : []).Select(async runner =>
+            runner.Replica is { } replica
+                ? await replica.ReportAsync()
+                : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
+        var first = await host.DefaultSpace.ReportAsync();
+        if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
+        (bool IsOpen, int Port)[] ports =
+        [
+            (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),
+            (settings.Http.Enabled, settings.Http.Port), (settings.Grpc.Enabled, settings.Grpc.Port),
+            (settings.ActorApi.Enabled, settings.ActorApi.Port),
+        ];
+        var report = new NodeReport(
+            version, settings.Pool.Zone, host.CapacityBeside(_defaultBytes), settings.Etcd.SpacePortOffset,
+            [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
+        {
+            Default = first,
+            IsForeign = !follows,
+            MaxReplicas = settings.Pool.MaxReplicas,
+            DiskCapacity = SpaceDisk.CapacityOf(
+                settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,
+                replicas.Sum(r => r.DiskBytes)),
+        };
+        return await OwnThread.Run(() => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root)));
+    }
+}
