@@ -31,6 +31,9 @@ internal sealed record PoolSettings
     /// <summary>The most replicas of key spaces that are placed on the node.</summary>
     public int MaxReplicas { get; init; }
 
+    /// <summary>How long the data of a deleted or replaced key space is kept; null if it is erased at once.</summary>
+    public TimeSpan? KeepDeleted { get; init; }
+
     /// <summary>Whether the settings lead to any other node.</summary>
     public bool HasContacts => Contacts.Count > 0 || Discovery.Method != DiscoverySettings.List;
 
@@ -49,9 +52,8 @@ internal sealed record PoolSettings
             Zone = ReadZone(read),
             MaxReplicas = read.Int("max-replicas", 0, 100_000),
             Discovery = DiscoverySettings.Read(read, self, config),
-            AutoReplaceAfter = read.Text("auto-replace-after").ToLowerInvariant() is "off" or "false" or "no"
-                ? null
-                : read.Duration("auto-replace-after", mostHours: 24 * 365, alternative: ", or off"),
+            AutoReplaceAfter = DurationOrOff(read, "auto-replace-after"),
+            KeepDeleted = DurationOrOff(read, "keep-deleted"),
         };
         if (join.Count > 0 && settings.Contacts.Count == 0)
             throw InvalidSettingsException.Expected(
@@ -74,6 +76,11 @@ internal sealed record PoolSettings
         ?? throw InvalidSettingsException.Expected(
             SettingsReader.Full(path), SettingsReader.Quote(text),
             "\"host:port\" (host: a name, an IPv4 address, or an IPv6 address in brackets)");
+
+    private static TimeSpan? DurationOrOff(SettingsReader read, string path) =>
+        read.Text(path).ToLowerInvariant() is "off" or "false" or "no"
+            ? null
+            : read.Duration(path, mostHours: 24 * 365, alternative: ", or off");
 
     private static string ReadZone(SettingsReader read) =>
         read.Text("zone") is var zone && (zone.Length == 0 || RecoverKvClientOptions.IsZone(zone))

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Client;
 
@@ -35,6 +36,13 @@ internal enum PoolAction
     /// <summary>As <see cref="BeginRestore"/>, in the place of an existing space.</summary>
     BeginReplace = 16,
     DeleteIfArchived = 17,
+
+    /// <summary>Brings a deleted or replaced store back.</summary>
+    Undo = 18,
+
+    /// <summary>Asks what <see cref="PoolCommand.Planned"/> would do, and is refused if that would be. A sequencer of
+    /// 0.4.0 ignores <see cref="PoolCommand.Store"/>, so this is also refused while a node runs that release.</summary>
+    Plan = 19,
 }
 
 /// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
@@ -65,6 +73,18 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>A deletion, replacement, rescue, adoption or undo to plan.</summary>
+    public PoolAction? Planned { get; init; }
+
+    /// <summary>The <see cref="StoreInfo.Id"/> of the store that the name means, or its first characters.</summary>
+    public string? Store { get; init; }
+
+    /// <summary>For an undo, the only live store that may give way, or an empty id for none.</summary>
+    public Guid? Displaces { get; init; }
+
+    /// <summary>Whether the deleted or replaced store is not kept.</summary>
+    public bool Erases { get; init; }
+
     /// <summary>A part of a backup, and its position in the file.</summary>
     public byte[]? Data { get; init; }
 
@@ -73,7 +93,8 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     public long Bump { get; init; }
 
     /// <summary>Whether it changes nothing.</summary>
-    internal bool IsQuery => IsDryRun || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop;
+    internal bool IsQuery =>
+        IsDryRun || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop or PoolAction.Plan;
 }
 
 /// <summary>The numbers are part of the wire format.</summary>
@@ -103,6 +124,12 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
 
     public IReadOnlyList<SpaceRisk>? Risks { get; init; }
+
+    public StorePlan? Plan { get; init; }
+
+    /// <summary>The stores that an undo can bring back: for a list all, and otherwise the one that the command has
+    /// removed.</summary>
+    public IReadOnlyList<StoreInfo>? Kept { get; init; }
 
     public IReadOnlyList<string>? Warnings { get; init; }
 

@@ -37,26 +37,8 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
 
     public string TemporaryFile(string space) => Path.Combine(Scratch, $"{space}.rkv");
 
-    /// <summary>The nodes of each space, the sequencer first. A replica stays on a node of the same name, and
-    /// otherwise goes where the least memory is reserved.</summary>
-    public Dictionary<Guid, string[]> Place(List<SpaceRecord> spaces)
-    {
-        var reserved = Nodes.ToDictionary(
-            node => node, node => spaces.Where(space => space.Target.Contains(node)).Sum(space => space.Cost));
-        var sequencers = Nodes.ToDictionary(node => node, _ => 0);
-        Dictionary<Guid, string[]> placed = [];
-        foreach (var space in spaces.OrderByDescending(space => space.Quota))
-        {
-            var kept = space.Target.Intersect(Nodes).ToList();
-            var added = Nodes.Except(kept).OrderBy(node => reserved[node])
-                .Take(Math.Max(space.Target.Length, 1) - kept.Count).ToList();
-            foreach (var node in added) reserved[node] += space.Cost;
-            placed[space.Id] = [.. kept.Concat(added).OrderBy(node => sequencers[node])];
-            sequencers[placed[space.Id][0]]++;
-        }
-
-        return placed;
-    }
+    /// <inheritdoc cref="PoolRestoration.Place"/>
+    public Dictionary<Guid, string[]> Place(List<SpaceRecord> spaces) => PoolRestoration.Place(spaces, Nodes);
 
     /// <summary>Writes the default space, and returns its new cluster id.</summary>
     public Guid WriteDefault(SpaceCopy copy) =>
@@ -65,11 +47,13 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
     /// <summary>Writes another space, and returns its new record.</summary>
     public SpaceRecord Write(SpaceRecord old, string[] nodes, SpaceCopy copy)
     {
-        var space = old with { Id = Guid.NewGuid(), Nodes = nodes, Leaving = [], Planned = null, ChangedBy = default };
+        var info = copy.Info.Bumped(copy.Bump);
+        var space = PoolRestoration.Successor(
+            old, Guid.NewGuid(), nodes, new(info.At.Value, info.Totals.Revision, info.Totals.Keys));
         var cluster = Backup.WriteReplicas(
-            copy.File, copy.Info.Bumped(copy.Bump), [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
+            copy.File, info, [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
             node => Path.Combine(RootOf(node), space.Directory));
-        return space with { Cluster = cluster, Replaces = default };
+        return space with { Cluster = cluster };
     }
 
     /// <summary>Gives each node the catalogue, and puts the directories in place.</summary>

@@ -56,6 +56,11 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             .FirstOrDefault(space));
     }
 
+    /// <summary>Those of them that are deleted or replaced, and may expire or give way; the oldest first.</summary>
+    public IEnumerable<SpaceRecord> Dispensable(IEnumerable<SpaceRecord> found) => Identify(found)
+        .Where(space => space.Kept?.Until is not null && !Current.IsBeingReplaced(space))
+        .OrderBy(space => space.Kept!.Since);
+
     /// <summary>Reads the files. Without a usable copy, the node waits for the controller's.</summary>
     /// <param name="cluster">The default space in the data directory. A spare has none, and only its address tells it
     /// from a copy of itself.</param>

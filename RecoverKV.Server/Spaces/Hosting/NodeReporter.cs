@@ -33,6 +33,9 @@ internal sealed class NodeReporter(SpaceHost host)
             Default = first,
             IsForeign = !follows,
             MaxReplicas = settings.Pool.MaxReplicas,
+            Free = new Headroom(
+                host.CapacityBeside(_defaultBytes) - replicas.Sum(r => r.UsedBytes + SpaceRecord.Overhead),
+                new DriveInfo(settings.Data).AvailableFreeSpace),
             DiskCapacity = SpaceDisk.CapacityOf(
                 settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,
                 replicas.Sum(r => r.DiskBytes)),

@@ -13,74 +13,6 @@ internal abstract record CatalogueRecord
     public long Version { get; init; }
 }
 
-/// <summary>The numbers are part of the stored format.</summary>
-internal enum SpacePhase
-{
-    /// <summary>Its nodes form an empty cluster. In no other phase may they do that.</summary>
-    Founding = 0,
-
-    /// <summary>Its first node gets a backup, and the others join.</summary>
-    Restoring = 1,
-    Open = 2,
-
-    /// <summary>The record stays, so that a node that was away deletes its replica.</summary>
-    Deleted = 3,
-}
-
-/// <summary>What is wished for a key space. Its own view decides who its members are.</summary>
-/// <param name="Id">Tells it from earlier spaces of the same name.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Phase">Its phase.</param>
-/// <param name="Quota">Its memory quota.</param>
-/// <param name="Nodes">The nodes that should be its members.</param>
-internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long Quota, string[] Nodes) : CatalogueRecord
-{
-    /// <summary>The memory of a replica without data.</summary>
-    public const long Overhead = 4 * 1024 * 1024;
-
-    /// <summary>Nodes that may still be members.</summary>
-    public string[] Leaving { get; init => field = value ?? []; } = [];
-
-    /// <summary>What <see cref="Nodes"/> becomes when it is this space's turn to move; null if nothing waits.</summary>
-    public string[]? Planned { get; init; }
-
-    /// <summary>Its cluster id, which names its archive; empty until the controller has recorded it.</summary>
-    public Guid Cluster { get; init; }
-
-    /// <summary>The space that is deleted when this one opens; empty if there is none.</summary>
-    public Guid Replaces { get; init; }
-
-    /// <summary>The memory that it uses, while that exceeds a lowered quota; otherwise 0.</summary>
-    public long Overuse { get; init; }
-
-    public int EtcdPort { get; init; }
-
-    public int RateLimit { get; init; }
-
-    public int UserRateLimit { get; init; }
-
-    /// <summary>The token of the last command that changed it.</summary>
-    public Guid ChangedBy { get; init; }
-
-    /// <summary>Its nodes once all moves are done.</summary>
-    internal string[] Target => Planned ?? Nodes;
-
-    /// <summary>The nodes that have a replica, or will.</summary>
-    internal IEnumerable<string> Hosts => Nodes.Union(Leaving).Union(Target);
-
-    /// <summary>The name of a replica's data directory.</summary>
-    internal string Directory => $"{Name}.{Id.ToString("N")[..12]}";
-
-    /// <summary>What a replica reserves of its node's memory.</summary>
-    internal long Cost => Math.Max(Quota, Overuse) + Overhead;
-
-    /// <summary>The record that reserves at least so much, in whole MiB so that it changes seldom.</summary>
-    internal SpaceRecord Using(long bytes) => this with { Overuse = bytes > Quota ? ((bytes >> 20) + 1) << 20 : 0 };
-
-    /// <summary>The record that takes its place when it is deleted.</summary>
-    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster };
-}
-
 /// <summary>What a node is for the default space. The numbers are part of the stored format.</summary>
 internal enum NodeRole
 {
@@ -139,6 +71,9 @@ internal sealed class Catalogue
     public List<NodeRecord> Members => Nodes.Values.Where(node => node.Role == NodeRole.Member).ToList()
         is [_, ..] members ? members : [.. Nodes.Values];
 
+    /// <summary>The spaces that are being created.</summary>
+    public List<SpaceRecord> Unfinished => field ??= [.. Spaces.Values.Where(space => space.Phase != SpacePhase.Open)];
+
     private ILookup<string, SpaceRecord> ByDirectory => field ??= ById.Values.ToLookup(space => space.Directory);
 
     /// <summary>The record of a replica's directory, whose name has only a part of the id.</summary>
@@ -153,6 +88,10 @@ internal sealed class Catalogue
     /// <summary>Whether the replicas of a space are to run or to be deleted. Otherwise they are orphaned.</summary>
     public bool Decides(SpaceRecord space) =>
         IsCurrent(space) || ById.GetValueOrDefault(space.Id)?.Phase == SpacePhase.Deleted;
+
+    /// <summary>Whether an unfinished space is about to take the place or the data of this one.</summary>
+    public bool IsBeingReplaced(SpaceRecord space) =>
+        Unfinished.Exists(other => other.Replaces == space.Id || other.Source == space.Id);
 
     /// <summary>Whether something holds for a majority of the <see cref="Members"/>.</summary>
     public bool HasMajority(Func<NodeRecord, bool> holds) => Members is var all && 2 * all.Count(holds) > all.Count;

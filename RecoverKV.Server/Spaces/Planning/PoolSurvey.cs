@@ -3,6 +3,9 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
+/// <summary>Bytes of memory for keys and values, and of disk.</summary>
+internal sealed record Headroom(long Memory, long Disk);
+
 /// <summary>What a node says about itself.</summary>
 /// <param name="Version">That of its catalogue.</param>
 /// <param name="Zone">Its zone.</param>
@@ -18,6 +21,10 @@ internal sealed record NodeReport(
 
     /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
     public long? DiskCapacity { get; init; }
+
+    /// <summary>What is really left for new data, whatever is reserved. Kept replicas count as free. Null from a node
+    /// of 0.4.0 or earlier, which keeps no deleted data.</summary>
+    public Headroom? Free { get; init; }
 
     /// <summary>The most replicas that it takes. Null from a node of 0.3.0.</summary>
     public int? MaxReplicas { get; init; }
