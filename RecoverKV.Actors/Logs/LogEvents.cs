@@ -58,6 +58,7 @@ internal static class LogEvents
 
     // Key spaces
     public static readonly LogEventType SpaceChanged = new(2400, nameof(SpaceChanged), Information);
+    public static readonly LogEventType SpaceWarning = new(2410, nameof(SpaceWarning), Warning);
     public static readonly LogEventType SpaceFailed = new(2401, nameof(SpaceFailed), Error);
     public static readonly LogEventType SpaceDataDeleted = new(2402, nameof(SpaceDataDeleted), Information);
     public static readonly LogEventType CatalogueFailed = new(2403, nameof(CatalogueFailed), Warning);

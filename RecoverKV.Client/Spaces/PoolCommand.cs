@@ -73,6 +73,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether vacated nodes get no new replicas until they have left the pool.</summary>
+    public bool IsLasting { get; init; }
+
     /// <summary>A deletion, replacement, rescue, adoption or undo to plan.</summary>
     public PoolAction? Planned { get; init; }
 

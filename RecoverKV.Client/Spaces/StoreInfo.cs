@@ -15,7 +15,7 @@ internal enum StoreState
 }
 
 /// <summary>How far a store has got. Fencing tokens are uids.</summary>
-internal sealed record StoreFigures(long Uid, long Revision, long Keys = 0)
+internal sealed record StoreFigures(long Uid, long Revision, long Keys = 0, long UsedBytes = 0)
 {
     /// <summary>What it must add to its uid and its revision so that it repeats none of the others'.</summary>
     public long Behind(IEnumerable<StoreFigures?> others) => others.OfType<StoreFigures>()

@@ -44,7 +44,7 @@ internal static class LeaveCommands
         var command = context.NewPoolCommand("vacate", description, parsed => async (client, end) =>
         {
             var leaving = new LeavingNodes(client, terminal, parsed.GetRequiredValue(nodes));
-            SpaceText.Print(terminal, parsed, await leaving.VacateAsync(end));
+            SpaceText.Print(terminal, parsed, await leaving.VacateAsync(isLasting: true, end));
             return ExitCode.Done;
         });
         command.Add(nodes);

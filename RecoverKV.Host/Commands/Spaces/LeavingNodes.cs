@@ -7,7 +7,7 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
 {
     /// <summary>The spaces that need the nodes now.</summary>
     public async Task<IReadOnlyList<SpaceRisk>> RisksAsync(CancellationToken cancellation) =>
-        (await SendAsync(PoolAction.CheckStop, cancellation)).Risks ?? [];
+        (await client.SendAsync(New(PoolAction.CheckStop), cancellation)).Risks ?? [];
 
     /// <summary>The spaces with replicas on the nodes, other than the default one.</summary>
     public async Task<List<string>> SpacesAsync(CancellationToken cancellation)
@@ -24,13 +24,17 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     }
 
     /// <summary>Moves all replicas that other nodes can take, waits for that, and warns of the rest.</summary>
+    /// <param name="isLasting">Whether the nodes get no new replicas until they have left the pool.</param>
+    /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="SpaceException">A space would still need the nodes. Nothing has moved.</exception>
-    public async Task<IReadOnlyList<SpaceMove>> VacateAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<SpaceMove>> VacateAsync(bool isLasting, CancellationToken cancellation)
     {
         IReadOnlyList<SpaceMove> moves;
         try
         {
-            moves = (await SendAsync(PoolAction.Vacate, cancellation)).Moves ?? [];
+            var result = await client.SendAsync(New(PoolAction.Vacate) with { IsLasting = isLasting }, cancellation);
+            RescueCommands.Warn(terminal, result);
+            moves = result.Moves ?? [];
         }
         catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
         {
@@ -60,7 +64,7 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
         try
         {
             if (onlyIfNeeded && (await RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)) return;
-            foreach (var (space, from, to) in await VacateAsync(cancellation))
+            foreach (var (space, from, to) in await VacateAsync(isLasting: false, cancellation))
                 terminal.Error.WriteLine($"{Failures.Prefix}moved the key space {space} from {from} to {to}");
         }
         catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
@@ -71,6 +75,5 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
         }
     }
 
-    private Task<PoolResult> SendAsync(PoolAction action, CancellationToken cancellation) =>
-        client.SendAsync(new PoolCommand(action, Guid.NewGuid()) { Nodes = nodes }, cancellation);
+    private PoolCommand New(PoolAction action) => new(action, Guid.NewGuid()) { Nodes = nodes };
 }

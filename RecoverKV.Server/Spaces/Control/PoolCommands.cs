@@ -72,8 +72,10 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
                 PoolAction.Backup => await RelayBackupAsync(command),
                 PoolAction.CheckStop => await CheckStopAsync(command),
-                PoolAction.Rescue or PoolAction.Adopt => await rescue.RunAsync(command),
-                PoolAction.Delete or PoolAction.DeleteIfArchived => await DeleteAsync(command),
+                PoolAction.Plan => await new DryRun(host, controller).RunAsync(command),
+                PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo => await rescue.RunAsync(command),
+                PoolAction.Delete or PoolAction.DeleteIfArchived =>
+                    await new SpaceDeletion(host, controller).RunAsync(command),
                 PoolAction.Upload =>
                     await controller.Creations.RunAsync(command.SpaceId, () => _creation.UploadAsync(command)),
                 PoolAction.Create or PoolAction.BeginRestore or PoolAction.BeginReplace or PoolAction.FinishRestore =>
@@ -107,14 +109,19 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
     {
         PoolAction.FinishRestore => "restore",
         PoolAction.BeginReplace => "replace",
-        PoolAction.DeleteIfArchived => "delete",
+        PoolAction.Delete or PoolAction.DeleteIfArchived => command.Erases ? "erase" : "delete",
         var action => action.ToString().ToLowerInvariant(),
     } + (command.Space is { } space
         ? $" the key space {space}"
         : $" {command.Node ?? string.Join(", ", command.Nodes ?? ["the pool"])}");
 
     private static PoolResult List(PoolSurvey survey, PoolCommand command) => command.Space is null
-        ? new PoolResult { Spaces = survey.DescribeAll(), Nodes = survey.DescribeNodes() }
+        ? new PoolResult
+        {
+            Spaces = survey.DescribeAll(),
+            Nodes = survey.DescribeNodes(),
+            Kept = survey.DescribeKept(_ => true),
+        }
         : new PoolResult
         {
             Spaces =
@@ -131,33 +138,6 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
             _ => [],
             until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
         return new PoolResult { Risks = risks };
-    }
-
-    private async Task<PoolResult> DeleteAsync(PoolCommand command)
-    {
-        var isStrict = command.Action == PoolAction.DeleteIfArchived;
-        var missing = command.SpaceId == Guid.Empty && (isStrict || host.Settings.Archive is not null)
-            && await CompleteArchiveAsync(command) is { } cause
-                ? $"the archive of {command.Space} is not known to be complete: {cause.TrimEnd('.')}"
-                : null;
-        if (missing is not null && isStrict) throw new SpaceException(SpaceError.Unavailable, missing);
-        await EditAsync(command with { Action = PoolAction.Delete });
-        return new PoolResult { Warnings = missing is null ? [] : [missing] };
-    }
-
-    // Returns what is missing.
-    private async Task<string?> CompleteArchiveAsync(PoolCommand command)
-    {
-        var survey = await controller.EditAsync(_ => [], until: found => !found.LacksLeader(command.Space));
-        if (!survey.Catalogue.Spaces.TryGetValue(CatalogueEditor.Checked(command.Space), out var space))
-            return survey.Orphans.Any(orphan => orphan.Space.Name == command.Space) ? "the space is orphaned" : null;
-        if (space.Phase != SpacePhase.Open) return null;
-        if (survey.LeaderOf(space) is not var (node, _))
-            return "the space has no quorum, so the writes since its last upload are missing";
-        var response = await host.CallAsync(
-            host.Catalogue.Find(node), new NodeCall.CompleteArchive(space.Id), 2 * NodeCalls.ArchiveTime,
-            controller.Stopping);
-        return response.Failure;
     }
 
     private async Task<PoolResult> RelayBackupAsync(PoolCommand command)
@@ -183,6 +163,14 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
             return command.IsDryRun ? [] : changes;
         }, until: found =>
             command.Action != PoolAction.Vacate || new CatalogueEditor(found, command).PlanVacating() is []);
-        return command.Action == PoolAction.Update ? List(after, command) : new PoolResult { Moves = moves };
+        if (command.Action == PoolAction.Update) return List(after, command);
+        var kept = after.Kept.Where(store => store.Holders.Intersect(command.Nodes ?? []).Any())
+            .Select(store => store.Space.Name).Distinct().ToList();
+        return new PoolResult
+        {
+            Moves = moves,
+            Warnings = kept is [] ? null
+                : [$"deleted data does not move, so an undo may need these nodes: {string.Join(", ", kept.Take(20))}"],
+        };
     }
 }

@@ -53,7 +53,7 @@ internal sealed class PoolController : IAsyncDisposable
     public Creations Creations { get; }
 
     private bool HasWork =>
-        _host.Catalogue.Current.Version > 0 || !_announced.IsEmpty || Latest is { Orphans.Count: > 0 };
+        _host.Catalogue.Current.Version > 0 || !_announced.IsEmpty || Latest is { Stopped.Count: > 0 };
 
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
     /// <param name="edit">Gives the changes.</param>
@@ -105,11 +105,16 @@ internal sealed class PoolController : IAsyncDisposable
         _stop.Dispose();
     }
 
+    /// <summary>Logs a warning of a command, whose client may be gone.</summary>
+    public void Warn(string space, string text) =>
+        _log(new LoggedEvent(LogEvents.SpaceWarning, $"space {space}: {text}", ("space", space)));
+
     private void Log(SpaceRecord space) => _log(new LoggedEvent(
         LogEvents.SpaceChanged,
         $"space {space.Name}: {space.Phase.ToString().ToLowerInvariant()}"
         + (space.Nodes.Length > 0 ? $" on {string.Join(", ", space.Nodes)}" : "")
         + (space.Leaving.Length > 0 ? $"; leaving {string.Join(", ", space.Leaving)}" : "")
+        + (space.Kept?.Until is { } end ? $"; {space.Kept.Space.StoreId} is kept until {end.UtcDateTime:s}Z" : "")
         + (space.Planned is { } planned ? $"; will move to {string.Join(", ", planned)}" : ""),
         ("space", space.Name)));
 

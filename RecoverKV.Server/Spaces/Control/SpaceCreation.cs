@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -11,6 +12,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
 {
     // The first call to a node opens a connection and loads code, which a busy machine may not finish in one survey.
     private static readonly TimeSpan FirstResponseWithin = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan ListingTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Before the first catalogue: a node that does not respond may run an older release, which could become
     /// the sequencer.</summary>
@@ -65,37 +68,81 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             command.SpaceId, command.Bump, command.Administrator, command.PasswordHash,
             host.Root.IsAuthEnabled,
             principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
-        return await OpenAsync(command, prepare);
+        return await OpenAsync(command, prepare, (survey, space) =>
+            space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, command.Erases)]);
     }
 
-    /// <summary>Opens a space once its replicas serve, and only then deletes the one that it replaces.</summary>
+    /// <summary>The last record of the live space whose name a new one has taken.</summary>
+    public static SpaceRecord Displace(PoolSurvey survey, SpaceRecord space, StoreState state, bool erases)
+    {
+        var old = NamedStore.Live(survey, survey.Catalogue.ById[space.Replaces]);
+        return (old with { Info = old.Info with { Figures = space.ReplacedFigures } }).Retire(survey, state, erases);
+    }
+
+    /// <summary>The result of the command that has opened a space.</summary>
+    public static PoolResult ResultOf(PoolSurvey survey, SpaceRecord space) => new()
+    {
+        Spaces = [survey.Describe(space)],
+        Warnings = space.Warnings,
+        Kept = survey.DescribeKept(id => id == space.Replaces && id != space.Source),
+    };
+
+    /// <summary>Opens a space once its replicas serve, and only then retires those that it replaces.</summary>
     /// <param name="command">The command.</param>
     /// <param name="prepare">The call to its first node.</param>
-    /// <param name="inspected">For a rescue, the nodes whose replicas were compared. Another may have more.</param>
-    public async Task<PoolResult> OpenAsync(PoolCommand command, NodeCall.Prepare prepare, string[]? inspected = null)
+    /// <param name="retire">Gives their records.</param>
+    public async Task<PoolResult> OpenAsync(
+        PoolCommand command, NodeCall.Prepare prepare, Func<PoolSurvey, SpaceRecord, IEnumerable<SpaceRecord>> retire)
     {
         var space = NewSpace(command);
-        var response = await CallFirstAsync(space, prepare, 1.1 * SpaceFounding.TimeFor(space));
+        var response = await CallFirstAsync(space, prepare, NodeCalls.LongWork);
+        var archived = response.Failure is null ? await ListArchiveAsync(space.Name) : null;
         // No client has used it, so a space that has failed to form can be deleted.
         var after = await controller.EditAsync(survey => NewSpace(command) switch
         {
             { Phase: SpacePhase.Open } => [],
-            var current when response.Failure is null => Open(survey, current),
+            var current when response.Failure is null => [Open(survey, current), .. retire(survey, current)],
             var current => [current.Delete()],
         });
         space = after.Catalogue.ById[space.Id];
         if (space.Phase != SpacePhase.Open) response.OrThrow();
-        return new PoolResult { Spaces = [after.Describe(space)] };
+        return ResultOf(after, space);
 
-        IEnumerable<CatalogueRecord> Open(PoolSurvey survey, SpaceRecord opened)
+        SpaceRecord Open(PoolSurvey survey, SpaceRecord opened)
         {
-            if (inspected is not null && survey.Orphans.Where(orphan => orphan.Space.Id == opened.Replaces)
-                .SelectMany(orphan => orphan.Holders).Except(inspected).FirstOrDefault() is { } late)
-                throw new SpaceException(SpaceError.Unavailable, $"{late} has returned with a replica; try again");
-            yield return opened with { Phase = SpacePhase.Open, Cluster = survey.Describe(opened).Cluster };
-            if (opened.Replaces == Guid.Empty) yield break;
-            yield return survey.Catalogue.ById.GetValueOrDefault(opened.Replaces)?.Delete()
-                ?? new SpaceRecord(opened.Replaces, command.Space!, SpacePhase.Deleted, 0, []);
+            var first = response.Replica is { Epoch: > 0 } told ? told : survey.BestReportOf(opened);
+            var warnings = Repetition(opened.Name, first, archived) is { } text
+                ? [.. opened.Warnings ?? [], text]
+                : opened.Warnings;
+            foreach (var warning in warnings ?? []) controller.Warn(opened.Name, warning);
+            return opened with
+            {
+                Phase = SpacePhase.Open,
+                Cluster = first.Cluster,
+                Figures = first.Figures,
+                ReplacedFigures = null,
+                Warnings = warnings,
+            };
         }
+    }
+
+    private static string? Repetition(string name, ReplicaReport first, Dictionary<Guid, StoreFigures>? archived)
+    {
+        if (archived is null)
+            return $"the archive cannot be listed; if it has an earlier key space {name}, revisions may repeat";
+        var others = archived.Where(store => store.Key != first.Cluster).Select(store => store.Value).ToList();
+        return (first.Figures ?? new StoreFigures(0, 0)).Behind(others) == 0 ? null
+            : $"revisions or fencing tokens repeat: the cluster {first.Cluster} starts at revision {first.Revision} "
+                + $"and uid {first.Uid}, and the archive has another key space {name} up to revision "
+                + $"{others.Max(end => end.Revision)} and uid {others.Max(end => end.Uid)}";
+    }
+
+    // Null if that fails. An archive that is down must not hold up a repair.
+    private async Task<Dictionary<Guid, StoreFigures>?> ListArchiveAsync(string name)
+    {
+        using var limit = new CancellationTokenSource(ListingTime, host.Time);
+        var listing = host.ListArchiveAsync(name, limit.Token).WaitAsync(limit.Token);
+        await ((Task)listing).ConfigureAwait(IPoolNode.Quietly);
+        return listing.IsCompletedSuccessfully ? await listing : null;
     }
 }

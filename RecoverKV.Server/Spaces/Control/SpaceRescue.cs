@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -9,13 +10,12 @@ using RecoverKV.Server.Spaces.Planning;
 namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>
-/// Makes a new space from the best replica of one that has no quorum or is orphaned. The result has new ids, so it
-/// shares no peer, client or archive with replicas that may run elsewhere. An adoption is a rescue that refuses to lose
-/// a write. Thread-safe.
+/// Makes a new space from the best replica of one that has no quorum, is orphaned or is kept. The result has new ids,
+/// so it shares no peer, client or archive with replicas that may run elsewhere. An adoption is a rescue that refuses
+/// to lose a write, and an undo adopts a kept space. Thread-safe.
 /// </summary>
 internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Action<LoggedEvent> log)
 {
-    private const long DefaultBump = 1_000_000_000;
     private const int MaxAttempts = 3;
 
     private readonly SpaceCreation _creation = new(host, controller);
@@ -31,8 +31,9 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         var used = survey.Catalogue.ById.Values.GroupBy(space => space.Name).Where(records =>
             records.Count() >= MaxAttempts
             || records.Any(r => r.Phase != SpacePhase.Deleted || r.Cluster != Guid.Empty));
-        var names = survey.Orphans.DistinctBy(orphan => orphan.Space.Name).Where(orphan => orphan.IsComplete)
-            .Select(orphan => orphan.Space.Name).Except(used.Select(records => records.Key));
+        var names = survey.Orphans.GroupBy(orphan => orphan.Space.Name)
+            .Where(namesakes => namesakes.ToList() is [{ IsComplete: true }])
+            .Select(namesakes => namesakes.Key).Except(used.Select(records => records.Key));
         var waiting = new ConcurrentQueue<string>(names);
         _adopting = Task.WhenAll(host.StartAsync(AdoptAsync), host.StartAsync(AdoptAsync));
 
@@ -56,13 +57,13 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
     {
         // The new record stops the old replicas. Spares leave their former pool only for a command that is valid.
         await controller.EditAsync(
-            found => found.Catalogue.ById.ContainsKey(command.SpaceId) ? [] : [Begin(found, command)],
+            found => found.Catalogue.ById.ContainsKey(command.SpaceId) ? [] : [Revival.Begin(found, command).Space],
             until: found => !found.LacksLeader(command.Space));
         var space = _creation.NewSpace(command);
         var survey = await controller.EditAsync(_ => []);
-        if (survey.Orphans.Any(orphan => orphan.Space.Id == space.Replaces && orphan.IsRunning))
+        if (SourceOf(survey, space) is { IsRunning: true })
             survey = await controller.EditAsync(_ => [], adopts: true);
-        if (space.Phase == SpacePhase.Open) return new PoolResult { Spaces = [survey.Describe(space)] };
+        if (space.Phase == SpacePhase.Open) return SpaceCreation.ResultOf(survey, space);
         try
         {
             return await FinishAsync(command, space, survey);
@@ -76,84 +77,81 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         }
     });
 
-    private static SpaceRecord Begin(PoolSurvey survey, PoolCommand command)
-    {
-        CatalogueEditor.RequireUpgraded(survey);
-        var from = CatalogueEditor.Checked(command.Space);
-        var name = CatalogueEditor.Checked(command.To ?? from);
-        if (command is { Action: PoolAction.Rescue, To: null }
-            && survey.Catalogue.Spaces.TryGetValue(from, out var old))
-        {
-            if (survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)
-                throw new SpaceException(SpaceError.Invalid, $"the key space {from} has a quorum, and needs no rescue");
-        }
-        else
-        {
-            old = survey.Orphans.FirstOrDefault(orphan => orphan.Space.Name == from && !orphan.IsBeingReplaced)?.Space
-                ?? throw new SpaceException(SpaceError.NotFound, $"no node has an orphaned key space \"{from}\"");
-            CatalogueEditor.RequireFree(survey, name, ignoresOrphans: name == from);
-        }
+    private static Orphan? SourceOf(PoolSurvey survey, SpaceRecord space) =>
+        survey.Stopped.Find(found => found.Space.Id == (space.Source == Guid.Empty ? space.Replaces : space.Source));
 
-        var editor = new CatalogueEditor(survey, command);
-        var space = editor.SuccessorOf(old) with { Name = name };
-        return space with
+    // Why writes may be missing; null if none can be.
+    private static string? LossOf(PoolCommand command, PoolSurvey survey, SpaceRecord old, int intact, int members)
+    {
+        if (2 * intact > members) return null;
+        var loss = $"only {intact} of the {members} replicas of {old.Name} are present and intact, so its last writes "
+            + "may be missing";
+        var advice = command switch
         {
-            Quota = space.Quota > 0 ? space.Quota : CatalogueEditor.DefaultQuota,
-            EtcdPort = editor.PortProblem(space, space.EtcdPort) is null ? space.EtcdPort : 0,
+            { Action: PoolAction.Adopt } => "add its nodes, or use `recoverkv space rescue`",
+            { Action: PoolAction.Undo, IsForced: false } when !old.Nodes.All(survey.Responds) =>
+                "start its nodes, or add --force",
+            _ => null,
         };
+        return advice is null ? loss : throw new SpaceException(SpaceError.Unavailable, $"{loss}; {advice}");
     }
 
-    // The donor comes first. A rescue goes on with fewer replicas if the pool has no nodes for more.
-    private static SpaceRecord Place(PoolSurvey survey, SpaceRecord space, string[] holders, int replicas)
+    private static IEnumerable<SpaceRecord> Retire(
+        PoolSurvey survey, SpaceRecord space, Orphan inspected, StoreFigures data, bool erases)
     {
-        var placement = new Placement(survey);
-        List<string> nodes =
-            [.. holders.Where((node, i) => i == 0 || survey.Nodes.GetValueOrDefault(node)?.IsCandidate == true)];
-        while (nodes.Count < replicas && placement.Choose(space, nodes) is { } next) nodes.Add(next);
-        return space with { Nodes = [.. nodes.Take(replicas)] };
+        if (SourceOf(survey, space)?.Holders.Except(inspected.Holders).FirstOrDefault() is { } late)
+            throw new SpaceException(SpaceError.Unavailable, $"{late} has returned with a replica; try again");
+        if (space.Replaces != inspected.Space.Id)
+            yield return SpaceCreation.Displace(survey, space, StoreState.Undone, erases: false);
+        var source = inspected.Store with { Info = inspected.Store.Info with { Figures = data } };
+        if (erases || !source.IsKept) yield return source.Retire(survey, StoreState.Replaced, erases);
     }
 
     private async Task<PoolResult> FinishAsync(PoolCommand command, SpaceRecord space, PoolSurvey survey)
     {
-        var orphan = survey.Orphans.FirstOrDefault(found => found.Space.Id == space.Replaces);
-        var found = orphan is null ? [] : await InspectAsync(orphan, SpaceFounding.TimeFor(space));
+        var orphan = SourceOf(survey, space);
+        var found = orphan is null ? [] : await InspectAsync(orphan);
         if (found is not [var (donor, best), ..])
             throw new SpaceException(
                 SpaceError.Unavailable,
                 $"no running node has data of {command.Space}; start one that has, or restore it from a backup");
         var (old, newest) = (orphan!.Space, found.MaxBy(replica => replica.Remains.Epoch).Remains);
-        var intact = found.Count(replica => replica.Remains.IsIntact);
-        var loss = 2 * intact > newest.Members ? null
-            : $"only {intact} of the {newest.Members} replicas of {old.Name} are present and intact, so its last "
-                + "writes may be missing";
-        if (loss is not null && command.Action == PoolAction.Adopt)
-            throw new SpaceException(SpaceError.Unavailable, $"{loss}; add its nodes, or use `recoverkv space rescue`");
-        if (space.Nodes is [var first, ..] && first != donor)
+        var loss = LossOf(command, survey, old, found.Count(replica => replica.Remains.IsIntact), newest.Members);
+        var bump = Revival.BumpOf(survey.Catalogue, space, best.Figures, command.Bump, loss is not null);
+        var note = loss is null ? null
+            : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher";
+        // An earlier controller has begun with the replicas that it has found.
+        if (space.Nodes is [var first, ..] && (first != donor || space.IsLossy != loss is not null))
             throw new SpaceException(SpaceError.Unavailable, "the replicas have changed; repeat the command");
 
-        var replicas = old.Target.Length > 0 ? old.Target.Length : newest.Members;
-        var quota = old.Quota > 0 ? old.Quota : Math.Max(CatalogueEditor.MinQuota, 2 * best.UsedBytes);
-        string[] holders = [.. found.Select(replica => replica.Node)];
-        await controller.EditAsync(now => _creation.NewSpace(command) is { Nodes: [] } waiting
-            ? [Place(now, (waiting with { Quota = quota }).Using(best.UsedBytes), holders, replicas)]
-            : []);
-        var bump = command.Bump > 0 || loss is null ? command.Bump : DefaultBump;
+        await controller.EditAsync(now => _creation.NewSpace(command) is { Nodes: [] } next ? [Place(now, next)] : []);
         var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null) { Source = new(old, newest.View) };
-        var result = await _creation.OpenAsync(command, prepare, orphan.Holders);
-        string?[] notes =
-        [
-            loss is null ? null
-                : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher",
-            result.Spaces![0].Replicas.Count < replicas
-                ? $"the pool has no nodes for {replicas} replicas; add some, and use `recoverkv space set --replicas`"
-                : null,
-            space.EtcdPort != old.EtcdPort ? $"its etcd port {old.EtcdPort} is taken, so it has none" : null,
-        ];
-        return result with { Warnings = [.. notes.OfType<string>()] };
+        // Data that lives on whole needs no second copy.
+        var erases = loss is null && command.Action != PoolAction.Rescue;
+        return await _creation.OpenAsync(
+            command, prepare, (now, opened) => Retire(now, opened, orphan, best.Figures, erases));
+
+        SpaceRecord Place(PoolSurvey now, SpaceRecord next)
+        {
+            var count = old.Target.Length > 0 ? old.Target.Length : newest.Members;
+            var quota = old.Quota > 0 ? old.Quota : Math.Max(CatalogueEditor.MinQuota, 2 * best.UsedBytes);
+            next = (next with { Quota = quota }).Using(best.UsedBytes);
+            var holders = found.Select(replica => replica.Node)
+                .Where(node => node == donor || now.Nodes.GetValueOrDefault(node)?.IsCandidate == true);
+            // The missing nodes of a rescue are lost, and those of an undo may be only down.
+            var nodes = new Placement(now).Repair(
+                next, holders, command.Action == PoolAction.Undo ? old.Target : [], count, best.UsedBytes);
+            string?[] notes =
+            [
+                note, .. CatalogueEditor.Shortage(nodes, count) ?? [],
+                next.EtcdPort != old.EtcdPort ? $"its etcd port {old.EtcdPort} is taken, so it has none" : null,
+            ];
+            return next with { Nodes = nodes, IsLossy = loss is not null, Warnings = [.. notes.OfType<string>()] };
+        }
     }
 
     // As in an election, each replica drops the writes that the newest view does not have. The best comes first.
-    private async Task<(string Node, Remains Remains)[]> InspectAsync(Orphan orphan, TimeSpan timeout)
+    private async Task<(string Node, Remains Remains)[]> InspectAsync(Orphan orphan)
     {
         var found = await Task.WhenAll(orphan.Holders.Select(node => AskAsync(node, null)));
         var newest = found.Select(replica => replica.Remains).MaxBy(remains => remains?.Epoch ?? 0);
@@ -168,7 +166,8 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         async Task<(string Node, Remains? Remains)> AskAsync(string node, byte[]? view)
         {
             var response = await host.CallAsync(
-                host.Catalogue.Find(node), new NodeCall.Inspect(orphan.Space, view), timeout, controller.Stopping);
+                host.Catalogue.Find(node), new NodeCall.Inspect(orphan.Space, view), NodeCalls.LongWork,
+                controller.Stopping);
             return response.Failure is { } cause
                 ? throw new SpaceException(
                     SpaceError.Unavailable, $"a replica cannot be read ({cause}); to go on without it, stop {node}")

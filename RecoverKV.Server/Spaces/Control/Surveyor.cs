@@ -17,6 +17,9 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     // A node that is known to be down holds a round up only briefly. Its response counts for the next one.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3), Brief = TimeSpan.FromMilliseconds(200);
 
+    // When a vacated spare counts as gone. A later node of that name takes replicas.
+    private static readonly TimeSpan SwitchedOff = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, Peer> _peers = [];
 
     private sealed class Peer
@@ -42,7 +45,9 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
             stop.ThrowIfCancellationRequested();
             AwaitsProof = host.Catalogue.Current.Version == 0 && await TakeOverAsync(nodes) == false;
             // A node has had a later catalogue, which may name further nodes.
-            if (ReferenceEquals(catalogue, host.Catalogue.Current)) return new PoolSurvey(catalogue, nodes);
+            if (!ReferenceEquals(catalogue, host.Catalogue.Current)) continue;
+            var keepFor = host.Settings.Pool.KeepDeleted;
+            return new PoolSurvey(catalogue, nodes) { Now = host.Time.GetUtcNow(), KeepFor = keepFor };
         }
     }
 
@@ -71,7 +76,8 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     private IEnumerable<SurveyedNode> Nodes(Catalogue catalogue)
     {
         var node = host.Root;
-        var hosts = catalogue.ById.Values.SelectMany(space => space.Hosts).ToHashSet();
+        var hosts = catalogue.ById.Values.SelectMany(space => space.Hosts)
+            .Union(catalogue.Nodes.Values.Where(n => n.IsVacated).Select(n => n.Name));
         return node.View!.AllNodes.Where(n => !n.IsUnnamed)
             .Select(n => Of(n.Node, n.Endpoint, n.IsObserver ? NodeRole.Outside : NodeRole.Member))
             .Concat(node.Gossip.Where(n => n.IsSpare).Select(n => Of(n.Node, n.Address, NodeRole.Spare)))
@@ -85,6 +91,7 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
         {
             var known = catalogue.Nodes.GetValueOrDefault(name) ?? new NodeRecord(name, "", "");
             var record = known with { Address = address, Role = role ?? known.Role };
+            if (record.Role == NodeRole.Outside) record = record with { IsVacated = false };
             return new SurveyedNode(record, role is NodeRole.Member or NodeRole.Spare, null);
         }
     }
@@ -114,6 +121,8 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
             peer.Version = 0;
             // An address from gossip counts only once the node has responded there.
             var known = catalogue.Nodes.GetValueOrDefault(node.Name, node.Record) with { Role = node.Record.Role };
+            var hasLeft = known.Role != NodeRole.Member && downFor >= SwitchedOff;
+            known = known with { IsVacated = node.Record.IsVacated && !hasLeft };
             return node with { Record = known, Problem = peer.Last.Failure, DownFor = downFor };
         }
 

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Connection;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Links;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -52,4 +53,10 @@ internal interface IPoolNode
 
     /// <inheritdoc cref="SpaceLinks.ProbeAsync"/>
     Task<NodeIdentity?> ProbeAsync(ContactPoint at);
+
+    /// <summary>The last point of each cluster that the archive has under a name.</summary>
+    Task<Dictionary<Guid, StoreFigures>> ListArchiveAsync(string name, CancellationToken stop) =>
+        Settings.Archive is { } archive
+            ? StartAsync(() => ArchivedEnds.ReadAsync(archive.Location, name, stop))
+            : Task.FromResult<Dictionary<Guid, StoreFigures>>([]);
 }

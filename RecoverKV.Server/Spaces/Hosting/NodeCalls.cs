@@ -19,11 +19,15 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     /// <summary>For how long a call about a new space waits for its record.</summary>
     public static readonly TimeSpan RecordTime = TimeSpan.FromSeconds(15);
 
+    /// <summary>The timeout of a call whose time depends on the data. The node gives it up by itself when it makes no
+    /// progress.</summary>
+    public static readonly TimeSpan LongWork = TimeSpan.FromDays(7);
+
     // One at a time, because each loads a replica into memory.
-    private readonly Lock _inspecting = new();
+    private readonly SemaphoreSlim _inspecting = new(1);
 
     // A new controller asks again while the work for the previous one may still run.
-    private readonly ConcurrentDictionary<Guid, Lazy<Task>> _foundings = [];
+    private readonly ConcurrentDictionary<Guid, Lazy<Task<ReplicaReport?>>> _foundings = [];
     private readonly SpaceBackups _backups = new(host);
     private readonly NodeReporter _reporter = new(host);
 
@@ -55,7 +59,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         }
         catch (Exception e)
         {
-            var cause = e is OperationCanceledException ? "the replicas did not start in time" : e.Message.TrimEnd('.');
+            var cause = e is OperationCanceledException or TimeoutException
+                ? "the replicas did not start in time"
+                : e.Message.TrimEnd('.');
             return new NodeResponse($"{host.Self}: {cause}", SpaceError.Unavailable);
         }
     }
@@ -96,8 +102,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 return new NodeResponse { Data = await _backups.ServeAsync(backup.Space, backup.Data) };
             case NodeCall.Prepare prepare:
                 await AwaitRecordAsync(prepare.Space);
-                await PrepareAsync(prepare);
-                break;
+                return new NodeResponse { Replica = await PrepareAsync(prepare) };
         }
 
         return null;
@@ -111,11 +116,11 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             await Task.Delay(20, stop);
     }
 
-    private async Task PrepareAsync(NodeCall.Prepare call)
+    private async Task<ReplicaReport?> PrepareAsync(NodeCall.Prepare call)
     {
         try
         {
-            await _foundings.GetOrAdd(call.Space, new Lazy<Task>(() => new SpaceFounding(host, call).RunAsync(stop)))
+            return await _foundings.GetOrAdd(call.Space, _ => new(() => new SpaceFounding(host, call).RunAsync(stop)))
                 .Value;
         }
         finally
@@ -126,16 +131,24 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
 
     private async Task<NodeResponse> InspectAsync(NodeCall.Inspect call)
     {
+        var start = host.Time.GetTimestamp();
         for (; host.Runs(call.Space.Id) || host.Catalogue.Current.IsCurrent(call.Space); await Task.Delay(20, stop))
         {
-            if (host.Catalogue.Current.IsCurrent(call.Space))
+            if (host.Catalogue.Current.IsCurrent(call.Space) || host.Time.GetElapsedTime(start) > Formation.Patience(0))
                 throw new SpaceException(SpaceError.InUse, $"{host.Self} still runs its replica");
         }
 
-        return await OwnThread.Run(() =>
+        var data = host.Catalogue.DirectoryOf(call.Space);
+        await _inspecting.WaitAsync(stop);
+        try
         {
-            var data = host.Catalogue.DirectoryOf(call.Space);
-            lock (_inspecting) return new NodeResponse { Remains = SpaceFiles.Inspect(data, call.View) };
-        });
+            var patience = Formation.Patience(SpaceFiles.SizeOf(data));
+            var reading = OwnThread.Run(() => SpaceFiles.Inspect(data, call.View));
+            return new NodeResponse { Remains = await reading.WaitAsync(patience, stop) };
+        }
+        finally
+        {
+            _inspecting.Release();
+        }
     }
 }

@@ -31,6 +31,11 @@ internal static class SpaceFiles
         }
     }
 
+    /// <summary>The size of a stopped replica, and of a backup that has been received for it.</summary>
+    public static long SizeOf(string data) => new[] { data, ScratchOf(data) }.Where(Directory.Exists)
+        .SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", SearchOption.AllDirectories))
+        .Sum(file => file.Exists ? file.Length : 0);
+
     public static void Delete(string data)
     {
         var scratch = ScratchOf(data);
@@ -108,7 +113,7 @@ internal static class SpaceFiles
                 epoch, FactCodec.Encode(new ViewAccepted(found.View, [], Uid.Zero)), found.View.Members.Length,
                 found.Usable.Value, found.IsWhole && !found.IsOfOtherHistory && !current.IsJoint
                     && current.HasMember(member),
-                core.Space.Usage.Memory);
+                core.Space.Usage.Memory, core.State.Revision, core.State.Count);
         }
     }
 

@@ -16,22 +16,17 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
             ? space
             : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
 
-    /// <summary>For how long it may take. A restore has time to copy a full space at 1 MB/s.</summary>
-    public static TimeSpan TimeFor(SpaceRecord space) =>
-        TimeSpan.FromSeconds(30 + (space.Phase == SpacePhase.Restoring ? Math.Min(space.Quota / 1e6, 86_400) : 0));
-
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Returns the report of this node's replica; null if the space is already open.</summary>
+    public async Task<ReplicaReport?> RunAsync(CancellationToken stop)
     {
-        if (Space.Phase == SpacePhase.Open) return;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(TimeFor(Space));
+        if (Space.Phase == SpacePhase.Open) return null;
         var data = host.Catalogue.DirectoryOf(Space);
-        if (call.Source is var (old, view))
-            await OwnThread.Run(
-                () => SpaceFiles.RescueFrom(host.Catalogue.DirectoryOf(old), view, data, host.Settings, call.Bump));
-        else if (Space.Phase == SpacePhase.Restoring)
-            await OwnThread.Run(
-                () => SpaceFiles.Restore(data, host.Settings, call.Bump, host.Default.Current!.Network.Pool));
+        var source = call.Source is null ? data : host.Catalogue.DirectoryOf(call.Source.Space);
+        var bytes = Space.Phase == SpacePhase.Restoring ? SpaceFiles.SizeOf(source) : 0;
+        if (Space.Phase == SpacePhase.Restoring)
+            await OwnThread.Run(() => Restore(source, data)).WaitAsync(Formation.Patience(bytes), stop);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(Formation.Patience(bytes));
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
         var replica = host.Find(Space.Id)!;
         if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))
@@ -39,7 +34,14 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
 
         await using var client = await replica.Store.ConnectAsync(Principal.Node, limit.Token);
         await SecureAsync(client, limit.Token);
-        await AwaitMembersAsync(client, limit.Token);
+        await AwaitMembersAsync(client, await RecordRosterAsync(client, limit.Token), bytes, stop);
+        return await replica.ReportAsync();
+    }
+
+    private void Restore(string source, string data)
+    {
+        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call.Bump, host.Root.Gossip);
+        else SpaceFiles.RescueFrom(source, call.Source.View, data, host.Settings, call.Bump);
     }
 
     private async Task SecureAsync(RecoverKvClient client, CancellationToken cancellation)
@@ -61,7 +63,8 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
     }
 
     // Once a space is open, its replicas start as joining nodes, so each must have a view with a roster by then.
-    private async Task AwaitMembersAsync(RecoverKvClient client, CancellationToken cancellation)
+    // Returns the epoch of that view.
+    private async Task<long> RecordRosterAsync(RecoverKvClient client, CancellationToken cancellation)
     {
         var view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
         if (view.MembershipVersion == 0)
@@ -71,13 +74,21 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
             view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
         }
 
+        return view.Epoch;
+    }
+
+    private async Task AwaitMembersAsync(RecoverKvClient client, long epoch, long bytes, CancellationToken stop)
+    {
+        var formation = new Formation(host.Time, bytes);
         for (var pause = Poll; ; pause = TimeSpan.FromMilliseconds(Math.Min(2 * pause.TotalMilliseconds, 250)))
         {
-            var ready = (await client.GetStatusAsync(cancellation)).Nodes
-                .Where(node =>
-                    node is { IsServing: true, Figures.Standing: NodeStanding.Member } && node.Epoch >= view.Epoch);
-            if (!Space.Nodes.Except(ready.Select(node => node.Node)).Any()) return;
-            await Task.Delay(pause, cancellation);
+            var replicas = (await client.GetStatusAsync(stop)).Nodes.Where(node => node.Mode != NodeMode.Dead)
+                .Select(node => new Formation.Replica(
+                    node.Node,
+                    node is { IsServing: true, Figures.Standing: NodeStanding.Member } && node.Epoch >= epoch,
+                    node.Figures?.TransferProgress ?? 0));
+            if (formation.IsComplete(Space, [.. replicas])) return;
+            await Task.Delay(pause, stop);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Links;
@@ -75,7 +76,13 @@ internal abstract record NodeCall
 /// <param name="Uid">The last of its usable writes.</param>
 /// <param name="IsIntact">Whether it is an undamaged member of the newest view, which is not joint.</param>
 /// <param name="UsedBytes">The memory that its data needs.</param>
-internal sealed record Remains(long Epoch, byte[] View, int Members, long Uid, bool IsIntact, long UsedBytes);
+/// <param name="Revision">Its revision; 0 from a node of 0.4.0.</param>
+/// <param name="Keys">The number of its keys, likewise.</param>
+internal sealed record Remains(
+    long Epoch, byte[] View, int Members, long Uid, bool IsIntact, long UsedBytes, long Revision = 0, long Keys = 0)
+{
+    internal StoreFigures Figures => new(Uid, Revision, Keys, UsedBytes);
+}
 
 /// <summary>How well a node serves a space. The numbers are part of the wire format.</summary>
 internal enum Service
@@ -98,6 +105,9 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
     public CatalogueDelta? Former { get; init; }
 
     public Remains? Remains { get; init; }
+
+    /// <summary>The first replica of a space that is ready to open.</summary>
+    public ReplicaReport? Replica { get; init; }
 
     public Service Service { get; init; }
 

@@ -42,7 +42,8 @@ internal static class NodeJson
                 CheckAll(node.Name, node.Address, node.Zone);
                 break;
             case SpaceRecord space:
-                CheckAll(space.Name, space.Nodes, space.Leaving, space.Target);
+                CheckAll(space.Name, space.Nodes, space.Leaving, space.Target, space.Warnings ?? []);
+                if (space.Kept is not null) Check(space.Kept.Space);
                 if (SpaceName.Check(space.Name) is { } problem) throw new JsonException(problem);
                 if (space.Quota is < 0 or > CatalogueEditor.MaxQuota || space.Overuse > 2 * CatalogueEditor.MaxQuota)
                     throw new JsonException($"the quota of the key space {space.Name} is out of range");

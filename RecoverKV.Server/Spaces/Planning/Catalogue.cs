@@ -31,6 +31,11 @@ internal enum NodeRole
 internal sealed record NodeRecord(string Name, string Address, string Zone, bool IsDrained = false) : CatalogueRecord
 {
     public NodeRole Role { get; init; }
+
+    /// <summary>Whether it is drained until it has left the pool.</summary>
+    public bool IsVacated { get; init; }
+
+    internal bool IsCleared => IsDrained || IsVacated;
 }
 
 /// <summary>The records of a catalogue that have changed after one version.</summary>
@@ -85,9 +90,9 @@ internal sealed class Catalogue
     /// <summary>Whether a name leads to this space.</summary>
     public bool IsCurrent(SpaceRecord space) => Spaces.GetValueOrDefault(space.Name)?.Id == space.Id;
 
-    /// <summary>Whether the replicas of a space are to run or to be deleted. Otherwise they are orphaned.</summary>
+    /// <summary>Whether the replicas of a space are to run or to be erased, and not to be left as they are.</summary>
     public bool Decides(SpaceRecord space) =>
-        IsCurrent(space) || ById.GetValueOrDefault(space.Id)?.Phase == SpacePhase.Deleted;
+        IsCurrent(space) || ById.GetValueOrDefault(space.Id) is { Phase: SpacePhase.Deleted, Kept: null };
 
     /// <summary>Whether an unfinished space is about to take the place or the data of this one.</summary>
     public bool IsBeingReplaced(SpaceRecord space) =>

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -27,7 +28,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private string Name => Checked(command.Space);
 
-    private SpaceRecord OpenSpace => RequireOpen(Space);
+    private SpaceRecord OpenSpace => RequireOpen(NamedStore.Resolve(survey, command).Space);
 
     /// <inheritdoc cref="Space"/>
     public static SpaceRecord Find(Catalogue catalogue, PoolCommand command) =>
@@ -57,9 +58,9 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             PoolAction.BeginReplace => [Replace(OpenSpace)],
             PoolAction.Update => [Update(OpenSpace)],
             PoolAction.Move => Move(OpenSpace),
-            PoolAction.Delete => Delete(),
+            PoolAction.Delete or PoolAction.DeleteIfArchived => Delete(),
             PoolAction.Drain => Drain(NodeOf(command.Node)),
-            PoolAction.Undrain => [NodeOf(command.Node).Record with { IsDrained = false }],
+            PoolAction.Undrain => [NodeOf(command.Node).Record with { IsDrained = false, IsVacated = false }],
             PoolAction.Vacate => Vacate(Nodes),
             PoolAction.Rebalance => Rebalance(),
             _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
@@ -107,6 +108,10 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
 
+    private static string Fitting(long? quota) => quota is null ? ""
+        : quota >= MinQuota ? $"; a quota of {quota / MiB}MiB would fit"
+        : "; no quota would fit unless the nodes are overbooked further";
+
     private string Needs(SpaceRecord space) =>
         $"{Show(survey.CostOf(space).Memory)} of unreserved memory and {Show(survey.CostOf(space).Disk)} of disk";
 
@@ -119,29 +124,47 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             ? throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created")
         : new SpaceRecord(command.SpaceId, Name, phase, quota, []) { ChangedBy = command.Token };
 
-    private SpaceRecord Replace(SpaceRecord old)
+    /// <summary>Checks that a live space stops when another one takes its name.</summary>
+    public void RequireStoppable(SpaceRecord old)
     {
         RequireUpgraded(survey);
         var silent = old.Nodes.Union(old.Leaving).Where(node => !survey.Responds(node)).ToList();
         if (2 * silent.Count > old.Nodes.Length && !command.IsForced)
             throw new SpaceException(
                 SpaceError.Unavailable,
-                $"{string.Join(", ", silent)} cannot be reached, and may still serve {Name}; switch them off, and add "
-                + "--force");
-        var space = SuccessorOf(old);
-        _placement.Release(old);
-        string[] kept = [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && _placement.Fits(space, node))];
-        return space with { Nodes = [.. Resize(space with { Nodes = kept }, _options.Replicas ?? old.Target.Length)] };
+                $"{string.Join(", ", silent)} cannot be reached, and may still serve {old.Name}; switch them off, and "
+                + "add --force");
     }
+
+    private SpaceRecord Replace(SpaceRecord old)
+    {
+        RequireStoppable(old);
+        var (best, count) = (survey.BestReportOf(old), _options.Replicas ?? old.Target.Length);
+        var space = SuccessorOf(old) with { ReplacedFigures = best.Figures };
+        _placement.Release(old);
+        // What the space has reserved stays its own, however full the nodes are by now.
+        var grows = space.Cost > old.Cost;
+        string[] kept =
+            [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && (!grows || _placement.Fits(space, node)))];
+        return !grows && kept.Length <= count && count <= old.Target.Length
+            && _placement.Repair(space, kept, old.Target, count, best.UsedBytes) is [_, ..] nodes
+                ? space with { Nodes = nodes, Warnings = Shortage(nodes, count) }
+                : space with { Nodes = [.. Resize(space with { Nodes = kept }, count)] };
+    }
+
+    /// <summary>The warning about a repair with too few nodes; otherwise null.</summary>
+    public static string[]? Shortage(string[] nodes, int count) => nodes.Length < count
+        ? [$"the pool has no nodes for {count} replicas; add some, and use `recoverkv space set --replicas`"]
+        : null;
 
     private SpaceRecord Create(SpacePhase phase)
     {
         RequireFree(survey, Name);
         var space = WithOptions(New(phase, DefaultQuota));
         // Nodes that are down count, so that an outage does not lower the default.
-        var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
+        var size = survey.Nodes.Values.Count(node => node.TakesReplicas && !node.Record.IsVacated);
         // The first of them becomes the sequencer.
-        var chosen = Resize(space, _options.Replicas ?? Math.Min(3, size));
+        var chosen = Resize(space, _options.Replicas ?? Math.Clamp(size, 1, 3));
         return space with { Nodes = [.. chosen.OrderBy(survey.SequencersOn)] };
     }
 
@@ -157,17 +180,25 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             if (_placement.FreeOn(node) < after.Memory - before.Memory)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{node} has the memory for a quota of {Show(reserved + _placement.FreeOn(node))} at most");
+                    $"{node} has the memory for a quota of {Show(reserved + _placement.FreeOn(node))} at most"
+                    + Fitting(LargestQuotaOf(old)));
             if (_placement.FreeDiskOn(node) < after.Disk - before.Disk)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
                     $"that quota needs {Show(after.Disk - before.Disk)} more of the disk of {node}, which has "
-                    + $"{Show(_placement.FreeDiskOn(node))} unreserved");
+                    + $"{Show(_placement.FreeDiskOn(node))} unreserved{Fitting(LargestQuotaOf(old))}");
         }
 
         return _options.Replicas is { } count && count != space.Target.Length
             ? space with { Planned = [.. Resize(space, count)] }
             : space;
+    }
+
+    private long LargestQuotaOf(SpaceRecord space)
+    {
+        var others = new Placement(survey);
+        others.Release(space);
+        return Math.Max(space.Quota, space.Hosts.Where(survey.Responds).Min(others.LargestQuotaOn));
     }
 
     private SpaceRecord WithOptions(SpaceRecord space)
@@ -222,7 +253,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             nodes.Add(_placement.Choose(space, nodes) ?? throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"{count} replicas need {count} nodes with {Needs(space)} each, but the pool "
-                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); {Advice}"));
+                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas)"
+                + $"{Fitting(_placement.LargestQuota(count - space.Target.Length, space.Target))}; {Advice}"));
         }
 
         return nodes;
@@ -240,10 +272,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                 throw new SpaceException(
                     SpaceError.Unavailable,
                     $"{to.Name} takes no replicas: {to.Problem ?? "it is drained, or is not a member or a spare"}");
-            if (!_placement.Fits(space, to.Name))
+            if (!_placement.Fits(space, to.Name) && !_placement.HasRoom(to.Name, _placement.RepairOf(space, from)))
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}; {Advice}");
+                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}"
+                    + $"{Fitting(_placement.LargestQuota(1, survey.Nodes.Keys.Except([to.Name])))}; {Advice}");
         }
 
         return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
@@ -253,17 +286,10 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     {
         if (command.SpaceId != Guid.Empty)
             return Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open ? [] : [Space.Delete()];
-        // That would bring the old space back. An interrupted replacement ends by itself.
-        if (survey.Catalogue.Spaces.TryGetValue(Name, out var named) && named.Replaces != Guid.Empty
-            && survey.Catalogue.IsCertain(named))
-            RequireOpen(named);
-        if (named is not null
-            || survey.Orphans.FirstOrDefault(found => found.Space.Name == Name) is not { } orphan)
-            return [Space.Delete()];
-        return orphan.IsRunning || orphan.IsBeingReplaced
+        var store = NamedStore.Resolve(survey, command);
+        return store.Stopped is { IsRunning: true }
             ? throw new SpaceException(SpaceError.InUse, $"the orphaned key space {Name} is in use; adopt it first")
-            // Its archive belongs to its former pool.
-            : [orphan.Space.Delete() with { Cluster = Guid.Empty }];
+            : [store.Retire(survey, StoreState.Deleted, command.Erases)];
     }
 
     private List<CatalogueRecord> Drain(SurveyedNode node)
@@ -298,7 +324,13 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                 SpaceError.NoCapacity,
                 $"the replicas of key spaces cannot move off {string.Join(", ", nodes)}: {Impact.Describe(risks)}. "
                 + "Add a node, or use `recoverkv space set --replicas`; rescue or delete a space without a quorum")
-            : [.. _placement.Changed];
+            : [.. Vacated(nodes), .. _placement.Changed];
+
+    // A first catalogue needs all nodes, as for the first space.
+    private IEnumerable<NodeRecord> Vacated(string[] nodes) =>
+        command.IsLasting && (survey.Catalogue.Version > 0 || survey.Nodes.Keys.All(survey.Responds))
+            ? nodes.Distinct().Select(node => survey.Nodes[node].Record with { IsVacated = true })
+            : [];
 
     private List<CatalogueRecord> Rebalance()
     {
@@ -309,5 +341,6 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     private SpaceException NoNodeFor(SpaceRecord space) => new(
         SpaceError.NoCapacity,
         $"no other node can take a replica of {space.Name}, which needs {Needs(space)}; add a node to the pool"
+        + Fitting(_placement.LargestQuota(1, space.Target))
         + (_placement.AtLimit.Length > 0 ? $"; {Advice}" : ""));
 }

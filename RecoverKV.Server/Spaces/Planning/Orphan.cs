@@ -1,13 +1,15 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>A replica on a node's disk that the pool's catalogue does not list.</summary>
+/// <summary>A replica on a node's disk that the pool's catalogue neither runs nor erases.</summary>
 /// <param name="Space">Its last record. If that is lost, it has no quota, no nodes and only a part of its id.</param>
 /// <param name="IsRunning">Whether it still serves for its former pool.</param>
 internal sealed record OrphanReport(SpaceRecord Space, bool IsRunning);
 
-/// <summary>A space whose replicas have outlived their catalogue. They are kept, and its name is taken.</summary>
+/// <summary>A space whose replicas keep their files, but do not run for this pool: they have outlived their
+/// catalogue, or the space has been deleted or replaced.</summary>
 /// <param name="Space">The latest record that any node has of it.</param>
 /// <param name="Holders">The nodes that have reported a replica.</param>
 /// <param name="IsRunning">Whether one of those runs.</param>
@@ -18,26 +20,57 @@ internal sealed record Orphan(SpaceRecord Space, string[] Holders, bool IsRunnin
     public bool IsComplete => !IsRunning && Space is { Phase: SpacePhase.Open, Nodes: [_, ..] }
         && !Space.Nodes.Except(Holders).Any();
 
-    public static List<Orphan> Collect(Catalogue catalogue, IEnumerable<SurveyedNode> nodes) =>
-    [
-        .. from node in nodes
-           from report in node.Report?.Orphans ?? []
-           group (Node: node.Name, Report: report) by report.Space.Directory into replicas
-           let space = catalogue.ById.Values.FirstOrDefault(known => known.Directory == replicas.Key)
-               ?? replicas.Select(replica => replica.Report.Space).MaxBy(record => record.Version)!
-           where !catalogue.Decides(space)
-           orderby space.Version descending
-           select new Orphan(
-               space, [.. replicas.Select(replica => replica.Node)], replicas.Any(replica => replica.Report.IsRunning),
-               catalogue.Spaces.Values.Any(other => other.Replaces == space.Id && other.Phase != SpacePhase.Open)),
-    ];
+    /// <summary>Null unless the space has been deleted, replaced or given up.</summary>
+    public KeptStore? Kept { get; private init; }
+
+    public NamedStore Store => new(
+        Space,
+        new StoreInfo(Space.Name, Space.StoreId, Kept?.State ?? StoreState.Orphaned, Holders)
+        {
+            Figures = Kept?.Figures,
+            Since = Kept?.Since,
+            KeptUntil = Kept?.Until,
+        },
+        this);
+
+    /// <summary>All stores with stopped replicas, the latest first.</summary>
+    public static List<Orphan> Collect(PoolSurvey survey)
+    {
+        var catalogue = survey.Catalogue;
+        var reports = survey.Nodes.Values
+            .SelectMany(node => (node.Report?.Orphans ?? []).Select(report => (Node: node.Name, Report: report)))
+            .ToLookup(replica => replica.Report.Space.Directory);
+        var unreported = catalogue.ById.Values.Where(space => space.Kept?.Until > survey.Now
+            && !reports.Contains(space.Directory) && !space.Kept.Space.Nodes.All(
+                node => survey.Nodes.GetValueOrDefault(node)?.Report?.Version >= space.Version));
+        return
+        [
+            .. from space in reports.Select(all => Latest(all.Select(one => one.Report.Space))).Concat(unreported)
+               where space is { Kept: not null } || !catalogue.Decides(space)
+               orderby space.Version descending
+               let replicas = reports[space.Directory]
+               select new Orphan(
+                   space.Kept?.Space ?? space, [.. replicas.Select(replica => replica.Node)],
+                   replicas.Any(replica => replica.Report.IsRunning), catalogue.IsBeingReplaced(space))
+               {
+                   Kept = space.Kept,
+               },
+        ];
+
+        // A copy of the catalogue that was stored by 0.4.0 lacks what is kept.
+        SpaceRecord Latest(IEnumerable<SpaceRecord> records) =>
+            records.MaxBy(record => record.Version) is var reported && catalogue.FindByDirectory(reported!) is { } known
+            && (known.Kept is not null || (known.Version, known.Phase) != (reported!.Version, reported.Phase))
+                ? known
+                : reported!;
+    }
 
     public SpaceInfo Describe() => new()
     {
         Name = Space.Name,
         State = SpaceState.Unavailable,
         IsOrphaned = true,
-        Cluster = Space.Cluster,
+        Cluster = Space.StoreId,
         Options = new SpaceOptions
         {
             Replicas = Math.Max(Space.Target.Length, Holders.Length),

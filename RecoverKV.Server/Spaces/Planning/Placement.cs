@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
@@ -63,18 +64,75 @@ internal sealed class Placement
 
     public bool Fits(SpaceRecord space, string node) => Fits(space, node, _survey.CostOf(space));
 
+    /// <summary>Whether a node really has room for data of this size, whatever is reserved.</summary>
+    public bool HasRoom(string node, long? bytes)
+    {
+        if (bytes is null || _survey.Nodes[node].Report?.Free is not { } free) return false;
+        var coming = _catalogue.Spaces.Values.Select(space => _changed.GetValueOrDefault(space.Id, space))
+            .Where(space => space.Hosts.Contains(node)
+                && !(_survey.ReportsOf(space).GetValueOrDefault(node)?.Epoch > 0))
+            .Sum(space => _survey.BestReportOf(space).UsedBytes + SpaceRecord.Overhead);
+        var needed = coming + bytes.Value + SpaceRecord.Overhead;
+        return _nodes[node].FreePlaces > 0 && free.Memory >= needed && free.Disk >= SpaceDisk.For(needed);
+    }
+
+    /// <summary>The size of a space's data if a move off this node is a repair; otherwise null.</summary>
+    public long? RepairOf(SpaceRecord space, string from) =>
+        _survey.Nodes[from] is { Report: null } or { Record.Role: NodeRole.Outside }
+            ? _survey.BestReportOf(space).UsedBytes
+            : null;
+
+    /// <summary>The largest quota, in whole MiB, of a further replica on a node.</summary>
+    public long LargestQuotaOn(string node)
+    {
+        var quota = 0L;
+        for (var step = CatalogueEditor.MaxQuota; step >= 1 << 20; step /= 2)
+        {
+            if (quota + step + SpaceRecord.Overhead <= FreeOn(node) && SpaceDisk.For(quota + step) <= FreeDiskOn(node))
+                quota += step;
+        }
+
+        return quota;
+    }
+
+    /// <summary>The largest quota for which so many nodes beside those that stay have room; null if the nodes are too
+    /// few for any.</summary>
+    public long? LargestQuota(int count, IEnumerable<string> staying) => _candidates
+        .Where(node => node.FreePlaces > 0).Select(node => node.Name).Except(staying)
+        .Select(node => (long?)LargestQuotaOn(node)).OrderDescending().ElementAtOrDefault(count - 1);
+
     /// <summary>Frees what a space reserves, for its replacement.</summary>
     public void Release(SpaceRecord space) => Count(space, -1);
 
     /// <summary>The best node beside those that stay; null if none has the room.</summary>
-    public string? Choose(SpaceRecord space, IReadOnlyCollection<string> staying)
+    /// <param name="space">The space.</param>
+    /// <param name="staying">Its other nodes.</param>
+    /// <param name="repairBytes">For a repair, the size of the data. Reservations then only order the nodes.</param>
+    public string? Choose(SpaceRecord space, IReadOnlyCollection<string> staying, long? repairBytes = null)
     {
         var zones = staying.Select(node => _nodes[node].Zone).ToArray();
         var cost = _survey.CostOf(space);
-        return _candidates
-            .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name)
-                && Fits(space, node.Name, cost))
+        return Best(node => Fits(space, node, cost)) ?? Best(node => HasRoom(node, repairBytes));
+
+        string? Best(Func<string, bool> fits) => _candidates
+            .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name) && fits(node.Name))
             .MinBy(node => (Crowding(node, zones), node.ShareWith(space.Cost)))?.Name;
+    }
+
+    /// <summary>The nodes of a store that takes the place of another. They are fewer than wanted if the pool has no
+    /// more.</summary>
+    /// <param name="space">Its record.</param>
+    /// <param name="first">The nodes that it gets in any case, up to the wanted number.</param>
+    /// <param name="last">Those that it gets if no others have room. Only a minority may be down.</param>
+    /// <param name="count">The wanted number.</param>
+    /// <param name="bytes">The size of its data.</param>
+    public string[] Repair(SpaceRecord space, IEnumerable<string> first, string[] last, int count, long bytes)
+    {
+        var nodes = first.ToList();
+        while (nodes.Count < count && Choose(space, nodes, bytes) is { } next) nodes.Add(next);
+        nodes = [.. nodes.Union(last.Where(node => _survey.Nodes.GetValueOrDefault(node)?.Report?.IsForeign == false))];
+        var down = last.Except(nodes).Where(node => _catalogue.Nodes.ContainsKey(node) && !_survey.Responds(node));
+        return [.. nodes.Concat(down.Take(nodes.Count - 1)).Take(count)];
     }
 
     /// <summary>The replica that a space can best do without.</summary>
@@ -86,7 +144,7 @@ internal sealed class Placement
     {
         space = _changed.GetValueOrDefault(space.Id, space);
         string[] staying = [.. space.Target.Where(node => node != from)];
-        if ((to ?? Choose(space, staying)) is not { } target) return false;
+        if ((to ?? Choose(space, staying, RepairOf(space, from))) is not { } target) return false;
         Count(space, -1);
         Count(_changed[space.Id] = space with { Planned = [.. staying, target] }, 1);
         Moves.Add(new SpaceMove(space.Name, from, target));

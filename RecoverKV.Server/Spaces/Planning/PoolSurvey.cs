@@ -46,7 +46,7 @@ internal sealed record SurveyedNode(
 {
     public string Name => Record.Name;
 
-    public bool IsCandidate => TakesReplicas && Report is not null && !Record.IsDrained;
+    public bool IsCandidate => TakesReplicas && Report is not null && !Record.IsCleared;
 }
 
 /// <summary>The state of a pool at one time. It may be wrong, which costs only time. Immutable.</summary>
@@ -61,8 +61,25 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
 
     public IReadOnlyDictionary<string, SurveyedNode> Nodes { get; } = nodes.ToDictionary(node => node.Name);
 
-    /// <summary>The spaces of which nodes have replicas, but which the catalogue does not list.</summary>
-    public IReadOnlyList<Orphan> Orphans => field ??= Orphan.Collect(catalogue, nodes);
+    public DateTimeOffset Now { get; init; }
+
+    /// <inheritdoc cref="PoolSettings.KeepDeleted"/>
+    public TimeSpan? KeepFor { get; init; }
+
+    /// <summary>A node whose release erases a deleted space at once; null if none responds.</summary>
+    public string? OlderNode => nodes.FirstOrDefault(node => node.Report is { Free: null })?.Name;
+
+    /// <summary>Until when a store is kept that is deleted now; null if it is not.</summary>
+    public DateTimeOffset? KeptUntil => OlderNode is null ? Now + KeepFor : null;
+
+    /// <inheritdoc cref="Orphan.Collect"/>
+    public List<Orphan> Stopped => field ??= Orphan.Collect(this);
+
+    /// <summary>Those that nobody has deleted. Their names are taken.</summary>
+    public IReadOnlyList<Orphan> Orphans => field ??= Stopped.FindAll(orphan => orphan.Kept?.Until is null);
+
+    /// <summary>The others, which an undo can bring back.</summary>
+    public List<Orphan> Kept => Stopped.FindAll(orphan => orphan.Kept?.Until is not null);
 
     /// <summary>All spaces but the default one by name, an orphaned one after its namesake.</summary>
     public List<SpaceInfo> DescribeAll() =>
@@ -77,6 +94,11 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
         .Where(replica => replica.Report.Leads).OrderBy(replica => replica.Report.Epoch).ToArray() is [.., var last]
             ? last
             : null;
+
+    /// <summary>The report of the replica that knows most; an empty one if there is none.</summary>
+    public ReplicaReport BestReportOf(SpaceRecord space) => LeaderOf(space)?.Report
+        ?? _replicas[space.Id].Select(replica => replica.Report).MaxBy(report => (report.Revision, report.Epoch))
+        ?? new ReplicaReport(space.Id);
 
     /// <summary>Whether the members of a space are the wished ones, and its sequencer knows that wish.</summary>
     public bool HasArrived(SpaceRecord space) => LeaderOf(space) is var (node, report)

@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -40,7 +41,7 @@ internal static class Reconciler
 
             if (next != space) changes.Add(next);
             if (survey.Catalogue.ById.GetValueOrDefault(space.Replaces) is { Phase: SpacePhase.Open } replaced)
-                changes.Add(replaced.Delete());
+                changes.Add(NamedStore.Live(survey, replaced).Retire(survey, StoreState.Replaced, erases: false));
         }
 
         return changes;
@@ -53,7 +54,7 @@ internal static class Reconciler
                 // The space's own sequencer knows better than the controller whether a node is down.
                 var isDead = node.Report is null && node.DownFor >= replaceAfter
                     && !survey.LeaderOf(space)!.Value.Report.InSync.Contains(node.Name);
-                if (isDead || node.Record is { IsDrained: true } or { Role: NodeRole.Outside })
+                if (isDead || node.Record is { IsCleared: true } or { Role: NodeRole.Outside })
                     moved |= placement.TryMove(space, node.Name);
             }
 
@@ -94,6 +95,10 @@ internal static class Reconciler
         // Nodes have exchanged their addresses, and a roster cannot have one twice.
         if (moved.Find(n => moved.Exists(other => IsAtAddressOf(n, other))) is { } blocking)
             return Change(MembershipAction.Update, blocking.Node) with { Address = $"v{view.Epoch}.invalid:1" };
+        // A new space needs only a quorum, so a dead learner must not hold up the others.
+        if (space.Phase == SpacePhase.Restoring
+            && space.Nodes.Except(view.AllNodes.Select(node => node.Node)).FirstOrDefault() is { } next)
+            return Change(MembershipAction.Add, next);
         if (view.Learners.Count > 0) return null;
 
         var surplus = view.Nodes.Where(node => !space.Nodes.Contains(node.Node)).MinBy(node => node.InSync);

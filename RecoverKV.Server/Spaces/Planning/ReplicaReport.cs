@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces.Planning;
@@ -21,11 +22,15 @@ internal sealed record ReplicaReport(Guid Space)
     public long DiskBytes { get; init; }
     public long Keys { get; init; }
     public long Revision { get; init; }
+    public long Uid { get; init; }
     public bool IsAuthEnabled { get; init; }
     public TimeSpan? ReadLatency { get; init; }
     public TimeSpan? WriteLatency { get; init; }
     public bool IsArchiveBehind { get; init; }
     public string? Problem { get; init; }
+
+    /// <summary>Null if it has no data.</summary>
+    internal StoreFigures? Figures => Epoch > 0 ? new StoreFigures(Uid, Revision, Keys, UsedBytes) : null;
 
     public static ReplicaReport Of(
         Guid space, NodeStatus? status, RecentLatency latency, bool isAuthEnabled, string? portProblem)
@@ -46,6 +51,7 @@ internal sealed record ReplicaReport(Guid Space)
             DiskBytes = figures.DiskBytes,
             Keys = status.Keys,
             Revision = status.Revision,
+            Uid = status.Uid,
             IsAuthEnabled = isAuthEnabled,
             Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,
             ReadLatency = read,

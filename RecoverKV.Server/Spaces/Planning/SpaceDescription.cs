@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -8,8 +9,7 @@ internal static class SpaceDescription
     public static SpaceInfo Describe(this PoolSurvey survey, SpaceRecord space)
     {
         var (reports, leader) = (survey.ReportsOf(space), survey.LeaderOf(space));
-        var best = leader?.Report ?? reports.Values.MaxBy(report => (report.Revision, report.Epoch))
-            ?? new ReplicaReport(space.Id);
+        var best = survey.BestReportOf(space);
         var replicas = space.Hosts.Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo
         {
             Node = node,
@@ -52,6 +52,10 @@ internal static class SpaceDescription
         };
     }
 
+    /// <summary>The deleted and replaced stores whose records have certain ids.</summary>
+    public static List<StoreInfo> DescribeKept(this PoolSurvey survey, Func<Guid, bool> isWanted) =>
+        [.. survey.Kept.Where(kept => isWanted(kept.Space.Id)).Select(kept => kept.Store.Info)];
+
     public static List<PoolNodeInfo> DescribeNodes(this PoolSurvey survey)
     {
         var costs = survey.Catalogue.Spaces.Values
@@ -70,7 +74,7 @@ internal static class SpaceDescription
                 DiskReservedBytes = costs[node.Name].Sum(cost => cost.Disk),
                 Replicas = costs[node.Name].Count(),
                 Sequencers = survey.SequencersOn(node.Name),
-                IsDrained = node.Record.IsDrained,
+                IsDrained = node.Record.IsCleared,
                 Problem = node.Problem,
             }),
         ];

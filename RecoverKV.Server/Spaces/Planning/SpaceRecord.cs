@@ -12,7 +12,7 @@ internal enum SpacePhase
     Restoring = 1,
     Open = 2,
 
-    /// <summary>The record stays, so that a node that was away deletes its replica.</summary>
+    /// <summary>The record stays, so that a node that was away stops its replica.</summary>
     Deleted = 3,
 }
 
@@ -21,7 +21,11 @@ internal enum SpacePhase
 /// <param name="State">What has happened to it.</param>
 /// <param name="Since">When.</param>
 /// <param name="Until">When each node deletes its replica; null if only the operator does.</param>
-internal sealed record KeptStore(SpaceRecord Space, StoreState State, DateTimeOffset Since, DateTimeOffset? Until);
+internal sealed record KeptStore(SpaceRecord Space, StoreState State, DateTimeOffset Since, DateTimeOffset? Until)
+{
+    /// <summary>Null if no replica has told them.</summary>
+    public StoreFigures? Figures { get; init; }
+}
 
 /// <summary>What is wished for a key space. Its own view decides who its members are.</summary>
 /// <param name="Id">Tells it from earlier spaces of the same name.</param>
@@ -52,7 +56,10 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>For an undo, the kept space whose data it has.</summary>
     public Guid Source { get; init; }
 
-    /// <summary>Where it was when it opened, or else when it was deleted; null if that is unknown.</summary>
+    /// <summary>Whether the replica that it is made from may lack writes.</summary>
+    public bool IsLossy { get; init; }
+
+    /// <summary>How far it has got at least, as of its opening or deletion; null if that is unknown.</summary>
     public StoreFigures? Figures { get; init; }
 
     /// <summary>Until it opens, the last figures of the space that it <see cref="Replaces"/>.</summary>
@@ -70,6 +77,12 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>The token of the last command that changed it.</summary>
     public Guid ChangedBy { get; init; }
 
+    /// <summary>Those of the command that has opened it, whose client may ask another controller again.</summary>
+    public string[]? Warnings { get; init; }
+
+    /// <inheritdoc cref="StoreInfo.Id"/>
+    internal Guid StoreId => Cluster == Guid.Empty ? Id : Cluster;
+
     /// <summary>Its nodes once all moves are done.</summary>
     internal string[] Target => Planned ?? Nodes;
 
@@ -85,6 +98,7 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>The record that reserves at least so much, in whole MiB so that it changes seldom.</summary>
     internal SpaceRecord Using(long bytes) => this with { Overuse = bytes > Quota ? ((bytes >> 20) + 1) << 20 : 0 };
 
-    /// <summary>The record that takes its place when it is deleted.</summary>
-    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster };
+    /// <summary>The record that takes its place when it is erased.</summary>
+    internal SpaceRecord Delete() =>
+        new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster, Replaces = Replaces, ChangedBy = ChangedBy };
 }

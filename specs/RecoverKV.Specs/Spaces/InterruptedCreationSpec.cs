@@ -17,7 +17,8 @@ public sealed class InterruptedCreationSpec
         var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Founding, 0, []) { Version = 5 };
         var survey = new PoolSurvey(Catalogue.Empty.With(new CatalogueDelta(default, 0, version, [space])), []);
 
-        Assert.Equal(deleted, new Creations(TimeProvider.System).DeleteAbandoned(survey, "a").Count);
+        Assert.Equal(
+            deleted, new Creations(TimeProvider.System).DeleteAbandoned(survey, "a").Count(r => r.Kept is null));
     }
 
     [Fact]

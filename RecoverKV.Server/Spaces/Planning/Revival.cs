@@ -1,0 +1,84 @@
+using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>What a rescue, an adoption or an undo makes a new space from. It has no clock or I/O.</summary>
+/// <param name="Space">The new record, without nodes.</param>
+/// <param name="Source">The store whose replicas have the data.</param>
+/// <param name="Displaced">The live store that gives up the name; null if the name is free.</param>
+internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore? Displaced)
+{
+    private const long DefaultBump = 1_000_000_000;
+
+    /// <exception cref="SpaceException">The command is refused.</exception>
+    public static Revival Begin(PoolSurvey survey, PoolCommand command)
+    {
+        CatalogueEditor.RequireUpgraded(survey);
+        var (source, editor) = (NamedStore.Resolve(survey, command), new CatalogueEditor(survey, command));
+        var (old, name) = (source.Space, CatalogueEditor.Checked(command.To ?? command.Space));
+        if (source.IsLive && survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)
+            throw new SpaceException(SpaceError.Invalid, $"the key space {name} has a quorum, and needs no rescue");
+        var displaced = source.IsLive ? source : source.IsKept ? SuccessorOf(survey, command, old, name) : null;
+        if (displaced is null) CatalogueEditor.RequireFree(survey, name, ignoresOrphans: name == old.Name);
+        else if (source.IsKept) editor.RequireStoppable(displaced.Space);
+        RequireMemory(survey, source, displaced);
+
+        var space = editor.SuccessorOf(old) with { Name = name };
+        space = space with
+        {
+            Quota = space.Quota > 0 ? space.Quota : CatalogueEditor.DefaultQuota,
+            EtcdPort = editor.PortProblem(space, space.EtcdPort) is null ? space.EtcdPort : 0,
+            Source = source.IsKept ? old.Id : Guid.Empty,
+            Replaces = (displaced ?? source).Space.Id,
+            ReplacedFigures = displaced?.Info.Figures,
+        };
+        return new Revival(space, source, displaced);
+    }
+
+    /// <summary>What is added to the revision and the uid of the data. An undo continues above the stores that have had
+    /// the name in between.</summary>
+    public static long BumpOf(Catalogue catalogue, SpaceRecord space, StoreFigures data, long given, bool isLossy)
+    {
+        var since = catalogue.ById.GetValueOrDefault(space.Source) is { } kept && kept.Name == space.Name
+            ? kept.Version
+            : 0;
+        var between = catalogue.ById.Values.Where(other => space.Source != Guid.Empty && other.Name == space.Name
+            && other.Id != space.Source
+            && (other.Id == space.Replaces || other is { Figures: not null } && other.Version > since)).ToList();
+        var margin = given > 0 || !isLossy && between.Count == 0 ? given : DefaultBump;
+        return margin
+            + (between.Count == 0 ? 0 : data.Behind([space.ReplacedFigures, .. between.Select(one => one.Figures)]));
+    }
+
+    // An undo takes the name only from what has replaced its store, and never from a space that has reused the name.
+    private static NamedStore? SuccessorOf(PoolSurvey survey, PoolCommand command, SpaceRecord old, string name)
+    {
+        if (!survey.Catalogue.Spaces.TryGetValue(name, out var live)) return null;
+        var (store, ancestor) = (NamedStore.Live(survey, CatalogueEditor.RequireOpen(live)), live);
+        for (HashSet<Guid> seen = []; ancestor is not null && ancestor.Replaces != old.Id && seen.Add(ancestor.Id);)
+            ancestor = survey.Catalogue.ById.GetValueOrDefault(ancestor.Replaces);
+        if (ancestor?.Replaces != old.Id || live.Source == old.Id)
+            throw new SpaceException(
+                SpaceError.InUse, $"the name {name} now belongs to {store.Info}; give the old data another with --as");
+        if (command.Displaces is { } shown && shown != store.Info.Id)
+            throw new SpaceException(SpaceError.InUse, $"the name {name} has just passed to {store.Info}; try again");
+        return survey.OlderNode is { } older
+            ? throw new SpaceException(SpaceError.NeedsUpgrade, $"{older} runs an older release; upgrade it first")
+            : store;
+    }
+
+    // Each holder loads its replica, and other spaces may have taken the memory since it stopped.
+    private static void RequireMemory(PoolSurvey survey, NamedStore source, NamedStore? displaced)
+    {
+        foreach (var node in source.Stopped?.Holders ?? [])
+        {
+            var freed = displaced is null ? null : survey.ReportsOf(displaced.Space).GetValueOrDefault(node);
+            if (source.Info.Figures?.UsedBytes - (freed?.UsedBytes ?? 0) is > 0 and var needed
+                && needed > survey.Nodes[node].Report!.Free?.Memory)
+                throw new SpaceException(
+                    SpaceError.NoCapacity,
+                    $"{node} lacks the {(needed >> 20) + 1} MiB of memory for this data; move another space off it");
+        }
+    }
+}
