@@ -1,0 +1,64 @@
+using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.PoolSimulation;
+
+/// <summary>The loss of the default space, and its restore at the same addresses. The spares survive.</summary>
+internal sealed class Disasters(World world)
+{
+    private readonly List<(StoreFigures Root, Dictionary<SpaceRecord, StoreFigures> Spaces)> _points = [];
+
+    /// <summary>Remembers the present as a point of the archive, or as a backup of the pool.</summary>
+    public void Remember() => _points.Add((
+        world.Root.Data,
+        world.Root.Records.Values.Where(space => space.Phase == SpacePhase.Open)
+            .ToDictionary(space => space, space => world.Groups[space.Id].Data)));
+
+    /// <param name="allSpaces">Whether it is <c>pool restore</c> onto empty disks, or else <c>restore</c>, which leaves
+    /// the directory of the other spaces in place.</param>
+    public void Restore(bool allSpaces)
+    {
+        world.Marks.Add(allSpaces ? "pool restore" : "restore in place");
+        world.Trace(allSpaces ? "> pool restore" : "> restore in place");
+        if (world.Root.CreatedAt > 1) world.Marks.Add("second restore");
+        var (root, spaces) = world.Random.Pick(_points);
+        foreach (var member in world.Members)
+        {
+            if (allSpaces) member.Wipe();
+            else member.Kill();
+        }
+
+        world.Root = new RootSpace(world, Bumped(SpaceName.Default, root));
+        world.Revisions.Restored(world.Root);
+        world.Promises.Forget();
+        if (allSpaces && spaces.Count > 0) Write(spaces);
+        foreach (var member in world.Members) world.Faults.Heal(member);
+    }
+
+    private StoreFigures Bumped(string name, StoreFigures data)
+    {
+        var bump = world.HasArchive ? data.Behind(world.Archived(name).Values) + 1_000_000_000 : 0;
+        return data with { Uid = data.Uid + bump, Revision = data.Revision + bump };
+    }
+
+    private void Write(Dictionary<SpaceRecord, StoreFigures> spaces)
+    {
+        var placed = PoolRestoration.Place([.. spaces.Keys], [.. world.Members.Select(member => member.Name)]);
+        List<CatalogueRecord> records =
+        [
+            .. world.Members.Select(
+                member => new NodeRecord(member.Name, member.Settings.Self.Endpoint, "") { Role = NodeRole.Member }),
+        ];
+        foreach (var (old, data) in spaces)
+        {
+            var space = PoolRestoration.Successor(old, world.Random.Guid(), placed[old.Id], Bumped(old.Name, data));
+            world.Add(new Group(world, space.Id, space.Name, space.Figures!, space.Nodes));
+            records.Add(space with { Cluster = world.Groups[space.Id].Cluster });
+        }
+
+        var catalogue = Catalogue.Empty.With(Catalogue.Empty.Next(world.Root.Cluster, records));
+        foreach (var member in world.Members) member.TryWrite(new LocalCatalogue.Copy(catalogue, world.Root.Cluster));
+    }
+}

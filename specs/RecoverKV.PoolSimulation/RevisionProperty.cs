@@ -1,0 +1,40 @@
+using RecoverKV.Client;
+
+namespace RecoverKV.PoolSimulation;
+
+/// <summary>No revision or uid that the archive knows is used again without a warning. That is in the command's result,
+/// and in the log, because the command may have been interrupted.</summary>
+internal sealed class RevisionProperty(World world)
+{
+    private const string Name = "no revision repeats silently";
+
+    private readonly List<string> _warnings = [];
+
+    public void Logged(string message)
+    {
+        if (Warns(message)) _warnings.Add(message);
+    }
+
+    public void Opened(Group group)
+    {
+        if (!group.RepeatsRevisions) return;
+        world.Marks.Add("revisions repeated");
+        if (!_warnings.Exists(warning => warning.Contains($"{group.Cluster}", StringComparison.Ordinal)))
+            world.Violate(Name, $"the log has no warning about {group}");
+    }
+
+    public void Done(PoolCommand command, PoolResult result)
+    {
+        if (world.Groups.GetValueOrDefault(command.SpaceId) is { RepeatsRevisions: true } group
+            && result.Warnings?.Any(Warns) != true)
+            world.Violate(Name, $"{command.Action} gave no warning about {group}");
+    }
+
+    public void Restored(RootSpace root)
+    {
+        if (world.Archived(SpaceName.Default).Values.Any(end => end.Revision > root.Data.Revision))
+            world.Violate(Name, "the restored default space is below its archive");
+    }
+
+    private static bool Warns(string text) => text.Contains("tokens repeat", StringComparison.Ordinal);
+}
