@@ -57,11 +57,11 @@ internal sealed class DataProperty(World world)
         var (command, meant, listedAt) = intent;
         // An undo also names the store that has taken the place of its own.
         if (command.Action == PoolAction.Undo && world.Promises.Succeeds(group, meant)) return true;
+        if (group == meant) return true;
         // A bare name means another store if the pool has changed since the operator's list.
-        return group == meant || command.Store is null && group.Name == command.Space
-            && (meant is null || group.CreatedAt > listedAt || meant.HasLostReplica && !command.Erases
-                && command.Action == PoolAction.Undo || world.Promises.Succeeds(group, meant)
-                || world.DisturbedAt > listedAt - 5 || _released.GetValueOrDefault(meant) is > 0 and var expiry
-                && expiry < world.Now);
+        var hasChanged = meant is null || group.CreatedAt > listedAt || world.Promises.Succeeds(group, meant)
+            || world.DisturbedAt > listedAt - 5
+            || _released.GetValueOrDefault(meant) is > 0 and var expiry && expiry < world.Now;
+        return hasChanged && command.Store is null && group.Name == command.Space;
     }
 }

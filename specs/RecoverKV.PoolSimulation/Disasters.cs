@@ -5,7 +5,7 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.PoolSimulation;
 
-/// <summary>The loss of the default space, and its restore at the same addresses. The spares survive.</summary>
+/// <summary>Losses that need the operator. A restore uses the same addresses, and the spares survive it.</summary>
 internal sealed class Disasters(World world)
 {
     private readonly List<(StoreFigures Root, Dictionary<SpaceRecord, StoreFigures> Spaces)> _points = [];
@@ -24,6 +24,7 @@ internal sealed class Disasters(World world)
         world.Trace(allSpaces ? "> pool restore" : "> restore in place");
         if (world.Root.CreatedAt > 1) world.Marks.Add("second restore");
         var (root, spaces) = world.Random.Pick(_points);
+        world.Members = Array.FindAll(world.Machines, machine => !machine.IsSpare);
         foreach (var member in world.Members)
         {
             if (allSpaces) member.Wipe();
@@ -35,6 +36,17 @@ internal sealed class Disasters(World world)
         world.Promises.Forget();
         if (allSpaces && spaces.Count > 0) Write(spaces);
         foreach (var member in world.Members) world.Faults.Heal(member);
+    }
+
+    /// <summary>All nodes of a space but one lose their disks.</summary>
+    public void LoseQuorum(Group group)
+    {
+        foreach (var machine in group.Members.Skip(1).Select(node => world[node]))
+        {
+            if (world.Members is [var only] && only == machine) continue;
+            machine.Wipe();
+            world.Process.After(world.Random.OneOf(2, 60), machine.Start);
+        }
     }
 
     private StoreFigures Bumped(string name, StoreFigures data)

@@ -64,6 +64,20 @@ internal sealed class PoolClient(World world)
         PoolCommand Step(PoolAction action) => begin with { Action = action, Token = world.Random.Guid() };
     }
 
+    /// <summary>The part of <c>member remove</c> that concerns the key spaces.</summary>
+    public async Task<bool> MayRemoveAsync(string member)
+    {
+        await SendAsync(New(PoolAction.Vacate) with { Nodes = [member] });
+        for (var tries = 0; tries < 20 && world.Root is { IsAvailable: true, Leader.Node: { } node }; tries++)
+        {
+            if (node.Removals.Check(new MembershipRequest(0, MembershipAction.Remove) { Node = member }) is null)
+                return true;
+            await world.Process.DelayAsync(0.5);
+        }
+
+        return false;
+    }
+
     private async Task<PoolResult?> AskAsync(byte[] json)
     {
         if (!world.Root.IsAvailable || world.Root.Leader is not { Node: { } node } machine) return null;

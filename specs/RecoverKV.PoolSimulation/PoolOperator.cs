@@ -11,6 +11,7 @@ internal sealed class PoolOperator(World world)
 
     private readonly PoolClient _client = new(world);
     private readonly Disasters _disasters = new(world);
+    private readonly double _faults = world.Random.OneOf(0, 0.1, 0.25, 0.5);
 
     private Prng Random => world.Random;
 
@@ -20,8 +21,8 @@ internal sealed class PoolOperator(World world)
 
     public async Task RunAsync()
     {
-        var (faults, disasters) = (Random.OneOf(0, 0.1, 0.25, 0.5), Random.OneOf(0, 0.05, 0.12));
-        for (var left = Random.Between(15, 40); left > 0; left--)
+        var disasters = Random.OneOf(0, 0.05, 0.12);
+        for (var left = Random.Between(12, 30); left > 0; left--)
         {
             await world.Process.DelayAsync(Random.OneOf(0, 0, 1, 4, 12));
             var listedAt = world.Now;
@@ -32,14 +33,19 @@ internal sealed class PoolOperator(World world)
             }
 
             _disasters.Remember();
-            if (Random.Chance(faults)) world.Faults.Arm(Random.Between(1, Random.OneOf(15, 50, 120)));
-            await ActAsync(list, listedAt);
+            if (Random.Chance(_faults)) world.Faults.Arm(Random.Between(1, Random.OneOf(15, 50, 120)));
+            await (Random.Chance(0.03) ? ChangeMembersAsync() : ActAsync(list, listedAt));
+            if (Random.Chance(disasters) && world.Groups.Values.FirstOrDefault(group => group.IsServing) is { } victim)
+                _disasters.LoseQuorum(victim);
             if (Random.Chance(disasters)) _disasters.Restore(allSpaces: Random.Chance(0.5));
             if (Random.Chance(0.03)) Random.Pick(world.Machines).Node?.Replicas.GiveWay();
             if (Random.Chance(0.03)) Random.Pick(world.Machines).IsOvercommitted ^= true;
         }
 
+        await world.Process.DelayAsync(3);
         world.Faults.Arm(0);
+        world.Members = Array.FindAll(world.Machines, machine => !machine.IsSpare);
+        world.Root.Elect();
         foreach (var machine in world.Machines) world.Faults.Heal(machine);
         await world.Promises.SettleAsync(_client);
     }
@@ -53,7 +59,9 @@ internal sealed class PoolOperator(World world)
             .. list.Kept ?? [],
         ];
         if (stores.Count == 0 || Random.Chance(0.2)) return CreateAsync();
-        var store = Random.Pick(stores);
+        var store = stores.FindAll(one => one.State == StoreState.Orphaned) is [_, ..] orphans && Random.Chance(0.3)
+            ? Random.Pick(orphans)
+            : Random.Pick(stores);
         if (Random.Chance(0.3)) return ArrangeAsync(store.Name);
         var action = store.State switch
         {
@@ -79,6 +87,19 @@ internal sealed class PoolOperator(World world)
             Options = AnyOptions(),
         };
         await (command.Action == PoolAction.Create ? SendAsync(command) : SendAsync(command, AnyBackup()));
+    }
+
+    // Removes a member, or adds it again.
+    private async Task ChangeMembersAsync()
+    {
+        var machine = Random.Pick(Array.FindAll(world.Machines, one => !one.IsSpare));
+        var isMember = world.Members.Contains(machine);
+        if (isMember && (world.Members.Length < 3 || !await _client.MayRemoveAsync(machine.Name))) return;
+        world.Trace($"> member {(isMember ? "remove" : "add")} {machine.Name}");
+        world.Marks.Add(isMember ? "member removed" : "member added");
+        world.Members = isMember ? Array.FindAll(world.Members, one => one != machine) : [.. world.Members, machine];
+        world.Promises.Left(machine.Name);
+        world.Root.Elect();
     }
 
     private SpaceOptions AnyOptions() => new()
@@ -141,6 +162,9 @@ internal sealed class PoolOperator(World world)
     private async Task<PoolResult?> SendAsync(PoolCommand command, StoreFigures? backup = null)
     {
         world.Promises.Sending(command);
+        // Copying data takes long, but few steps.
+        if (command.SpaceId != Guid.Empty && Random.Chance(_faults / 3))
+            world.Process.After(Random.Between(0, 2.0), () => world.Faults.Strike(Random.Pick(world.Machines)));
         var result = await (command.Action is PoolAction.BeginRestore or PoolAction.BeginReplace
             ? _client.RestoreAsync(command, backup)
             : _client.SendAsync(command));

@@ -76,7 +76,7 @@ internal sealed class PromiseProperty(World world)
     {
         if (command.Action == PoolAction.Drain) _cleared[command.Node!] = command.Action;
         if (command is { Action: PoolAction.Vacate, Nodes: [var node] } && world[node].IsReachable
-            && world.Root.Keys.Count > 0)
+            && world.Root.Keys.Count > 0 && (world[node].IsSpare || world.Members.Contains(world[node])))
             _cleared.TryAdd(node, command.Action);
         if (world.Groups.GetValueOrDefault(command.SpaceId) is not { } group) return;
         var space = _records[group.Id];
@@ -104,6 +104,7 @@ internal sealed class PromiseProperty(World world)
         {
             PoolAction.BeginReplace => namesakes[0].State is SpaceState.Ready or SpaceState.Degraded,
             PoolAction.Undo => command.Store is not null && !group.HasLostReplica
+                && group.Members.All(node => world[node].IsSpare || world.Members.Contains(world[node]))
                 && store.KeptUntil > world.Process.Time.GetUtcNow().AddSeconds(10)
                 && namesakes.TrueForAll(space => space.State == SpaceState.Ready && space.Name == store.Name
                     && world.Find(space.Cluster) is { } live && Succeeds(live, group) && live.Origin?.Group != group

@@ -36,19 +36,19 @@ internal sealed class RootSpace(World world, StoreFigures start)
 
     public void Elect()
     {
-        if (!HasQuorum) return;
-        Leader = world.Random.Pick([.. world.Members.Where(member => member.IsReachable)]);
+        Leader = HasQuorum ? world.Random.Pick([.. world.Members.Where(member => member.IsReachable)]) : null;
         View = NewView();
-        world.Disturb($"{Leader.Name} is the controller");
+        world.Disturb($"{Leader?.Name ?? "no node"} is the controller");
     }
 
     public long? TryWrite(Key guard, long revision, List<StoredKey> keys)
     {
         if ((Keys.GetValueOrDefault(guard)?.Revision ?? 0) != revision) return null;
         world.Archive(SpaceName.Default, Cluster, Data = new(Data.Uid + 1, Data.Revision + 1));
+        var isRepair = revision == 0 && (keys.Find(key => key.Key == guard) is not { } head
+            || NodeJson.Decode<CatalogueDelta>(head.Value.Span).Version > Catalogue.RepairGap);
         foreach (var key in keys)
         {
-            var isRepair = revision == 0;
             Keys[key.Key] = key with { Revision = Data.Revision };
             if (key.Key == guard || NodeJson.Decode<CatalogueRecord>(key.Value.Span) is not SpaceRecord space) continue;
             if (!isRepair) world.Committed(Records.GetValueOrDefault(space.Id), space);

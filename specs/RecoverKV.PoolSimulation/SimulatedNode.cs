@@ -27,6 +27,7 @@ internal sealed class SimulatedNode : IPoolNode
         var rescue = new SpaceRescue(this, Controller, Log);
         Controller.FoundOrphans += rescue.AdoptComplete;
         Commands = new PoolCommands(this, Controller, rescue, new FrontErrors(Log));
+        Removals = new RemovalGuard(this, Controller);
         Process.Start(Replicas.RunAsync);
     }
 
@@ -35,6 +36,8 @@ internal sealed class SimulatedNode : IPoolNode
     public PoolController Controller { get; }
 
     public PoolCommands Commands { get; }
+
+    public RemovalGuard Removals { get; }
 
     public NodeReplicas Replicas { get; }
 
@@ -73,10 +76,10 @@ internal sealed class SimulatedNode : IPoolNode
         peer?.Process.Start(async () =>
         {
             await peer.Process.DelayAsync(_world.Latency());
-            if (!Reaches(peer)) return;
-            var response = await peer.Replicas.ServeAsync(call);
+            var response = Reaches(peer) ? await peer.Replicas.ServeAsync(call) : Failure();
             _world.Step(peer._machine);
-            Process.After(_world.Latency(), () => done.TrySetResult(Reaches(peer) ? response : Failure()));
+            Process.After(
+                Reaches(peer) ? _world.Latency() : 2, () => done.TrySetResult(Reaches(peer) ? response : Failure()));
         });
         return done.Task;
 

@@ -50,7 +50,7 @@ internal sealed class World
 
     public Machine[] Machines { get; }
 
-    public Machine[] Members { get; }
+    public Machine[] Members { get; set; }
 
     public RootSpace Root { get; set; }
 

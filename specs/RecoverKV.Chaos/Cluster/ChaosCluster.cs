@@ -180,6 +180,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
           {{(Tls is null ? "secret = \"of the cluster under chaos\"" : "")}}
           {{TlsOf(node)}}
           chaos = on
+          keep-deleted = 15s
           {{_settings}}
         }
         {{(_servesEtcd ? EtcdConfigOf(node) : "")}}

@@ -23,6 +23,7 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
         ["RescueSpace"] = ("a space is rescued from its last replica", p => p.RescueSpaceAsync()),
         ["RestoreDefault"] = ("the default space is restored in place", p => p.RestoreDefaultAsync()),
         ["RestoreSpace"] = ("a space is replaced from a pool backup", p => p.RestoreSpaceAsync()),
+        ["UndoMistakes"] = ("a deletion and a wrong replacement are undone", p => p.UndoMistakesAsync()),
     };
 
     private readonly ChaosCluster _cluster = pool.Cluster;
@@ -137,6 +138,16 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
         await pool.RunAsync(["pool", "backup", Backup]);
         await ledger.DivergeAsync();
         await pool.RunAsync(["space", "restore", ledger.Name, Path.Combine(Backup, $"{ledger.Name}.rkv"), "--replace"]);
+    }
+
+    private async Task UndoMistakesAsync()
+    {
+        await pool.RunAsync(["backup", Backup]);
+        await pool.RunAsync(["space", "delete", ledger.Name, "--confirm", ledger.Name]);
+        await pool.RunAsync(["space", "undo", ledger.Name]);
+        await ledger.CheckAsync();
+        await pool.RunAsync(["space", "restore", ledger.Name, Backup, "--replace"]);
+        await pool.RunAsync(["space", "undo", ledger.Name]);
     }
 
     // Replaces all that the nodes have, except for the directory of the other spaces.

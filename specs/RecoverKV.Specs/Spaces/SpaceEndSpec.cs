@@ -27,6 +27,7 @@ public sealed class SpaceEndSpec
         Assert.Equal("saved", (await (await pool.ConnectAsync("a")).GetAsync("k")).Text);
         using var etcd = new Etcd.EtcdClient(port + 1);
         Assert.Equal(103, await etcd.PutAsync("k"));
+        await pool.EraseKeptAsync();
         await Poll.UntilAsync(() => Task.FromResult(pool.DirectoriesOn("node2")), left => left.Length == 1);
     }
 

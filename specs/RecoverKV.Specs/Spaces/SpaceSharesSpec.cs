@@ -63,6 +63,7 @@ public sealed class SpaceSharesSpec
         }
 
         await pool.Admin.DeleteSpaceAsync("a", "a");
+        await pool.EraseKeptAsync();
 
         await pool.UntilEmptyAsync("node1");
     }

@@ -52,6 +52,7 @@ public sealed class SpacesSpec
             Assert.True(run.Code == code && (run.Output + run.Error).Contains(text), $"{line}: {run}");
         }
 
+        await pool.EraseKeptAsync();
         await pool.UntilEmptyAsync("node1");
     }
 
@@ -118,6 +119,7 @@ public sealed class SpacesSpec
         await away.StartAsync();
 
         Assert.Null((await (await pool.ConnectAsync("a", away.Name)).GetAsync("k")).Text);
+        await pool.EraseKeptAsync();
         await pool.UntilEmptyAsync(away.Name);
     }
 

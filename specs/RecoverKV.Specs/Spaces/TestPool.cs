@@ -117,6 +117,14 @@ internal sealed class TestPool : IAsyncDisposable
     /// <summary>The directories of a node's replicas.</summary>
     public string[] DirectoriesOn(string node) => Directory.GetDirectories(_folder.File(node, "spaces"));
 
+    /// <summary>Erases the only store that is kept for an undo.</summary>
+    public async Task EraseKeptAsync()
+    {
+        var kept = Assert.Single((await Admin.SendAsync(new(PoolAction.List, Guid.NewGuid()), default)).Kept!);
+        await Admin.SendAsync(
+            new(PoolAction.Delete, Guid.NewGuid(), kept.Name) { Store = $"{kept.Id}", Erases = true }, default);
+    }
+
     public Task UntilEmptyAsync(string node) =>
         Poll.UntilAsync(() => Task.FromResult(string.Join(' ', DirectoriesOn(node))), left => left.Length == 0);
 
