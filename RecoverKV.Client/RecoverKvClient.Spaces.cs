@@ -7,6 +7,8 @@ namespace RecoverKV.Client;
 // Key spaces and the pool. All of this needs a client of the default space, with the role root there.
 public sealed partial class RecoverKvClient
 {
+    internal string Space => _options.Space ?? SpaceName.Default;
+
     /// <summary>Creates a key space, and waits until it accepts writes. Connect to it with
     /// <see cref="RecoverKvClientOptions.Space"/>.</summary>
     /// <param name="name">1 to 63 lower-case letters, digits and inner hyphens.</param>
@@ -21,7 +23,7 @@ public sealed partial class RecoverKvClient
         (await SendAsync(NewSpace(PoolAction.Create, name, options, administrator), cancellationToken)
             .ConfigureAwait(false)).Spaces![0];
 
-    /// <summary>Creates a key space from a backup, and waits until all its replicas have the data.</summary>
+    /// <summary>Creates a key space from a backup, and waits until a quorum of its replicas has the data.</summary>
     /// <param name="name">The name of the new space.</param>
     /// <param name="backup">A file from <c>recoverkv backup</c>.</param>
     /// <param name="bumpRevision">What to add to the revision and the uid; 0 keeps them and the key history.</param>
@@ -33,26 +35,27 @@ public sealed partial class RecoverKvClient
     public async Task<SpaceInfo> RestoreSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
         SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
-        await UploadAsync(
+        (await UploadAsync(
             NewSpace(PoolAction.BeginRestore, name, options, administrator), backup, bumpRevision, cancellationToken)
-            .ConfigureAwait(false);
+            .ConfigureAwait(false)).Spaces![0];
 
     /// <summary>The same in the place of an existing space, whose settings are the defaults. That stops serving at
     /// once, and is deleted when the new one serves. If the restore fails, it serves again.</summary>
-    internal Task<SpaceInfo> ReplaceSpaceAsync(
+    internal Task<PoolResult> ReplaceSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
         SpaceAdministrator? administrator = null, bool force = false, CancellationToken cancellation = default) =>
         UploadAsync(
             NewSpace(PoolAction.BeginReplace, name, options, administrator) with { IsForced = force }, backup,
             bumpRevision, cancellation);
 
-    private async Task<SpaceInfo> UploadAsync(
+    /// <summary>Sends the command that begins a restore, then the backup, and finishes it.</summary>
+    internal async Task<PoolResult> UploadAsync(
         PoolCommand first, Stream backup, long bumpRevision, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
         var begin = first with { Bump = bumpRevision };
-        await SendAsync(begin, cancellationToken).ConfigureAwait(false);
+        var begun = await SendAsync(begin, cancellationToken).ConfigureAwait(false);
         try
         {
             var (buffer, offset) = (new byte[Math.Clamp(View.FrameBytes / 4, 16 * 1024, 1024 * 1024)], 0L);
@@ -64,13 +67,13 @@ public sealed partial class RecoverKvClient
                 offset += count;
             }
 
-            return (await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false))
-                .Spaces![0];
+            var result = await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false);
+            return result with { Warnings = [.. (begun.Warnings ?? []).Union(result.Warnings ?? [])] };
         }
         catch
         {
             // With its id, this deletes the space only while it is being created.
-            await ((Task)SendAsync(Step(PoolAction.Delete), CancellationToken.None))
+            await ((Task)SendAsync(Step(PoolAction.Delete) with { Store = null }, CancellationToken.None))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
@@ -105,16 +108,43 @@ public sealed partial class RecoverKvClient
         (await SendAsync(NewCommand(PoolAction.Move, name) with { Node = from, To = to }, cancellationToken)
             .ConfigureAwait(false)).Moves![0];
 
-    /// <summary>Deletes a key space with all its data. Its archive is completed if possible, and stays.</summary>
+    /// <summary>Deletes a key space. The nodes keep its data for <c>recoverkv.keep-deleted</c>, so that
+    /// <see cref="UndoSpaceAsync"/> can bring it back. Its archive is completed if possible, and stays.</summary>
     /// <param name="name">The space.</param>
     /// <param name="confirmation">Its name again.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="SpaceException">It was refused.</exception>
-    public async Task DeleteSpaceAsync(string name, string confirmation, CancellationToken cancellationToken = default)
+    public async Task DeleteSpaceAsync(
+        string name, string confirmation, CancellationToken cancellationToken = default) =>
+        await SendAsync(NewDeletion(name, confirmation), cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Deletes a key space without keeping its data, or erases data that is kept. Its archive stays.</summary>
+    /// <param name="name">The space.</param>
+    /// <param name="confirmation">Its name again.</param>
+    /// <param name="cluster">The <see cref="SpaceInfo.Cluster"/> of the store, if the name has several.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task EraseSpaceAsync(
+        string name, string confirmation, Guid? cluster = null, CancellationToken cancellationToken = default)
     {
-        if (name != confirmation)
-            throw new SpaceException(SpaceError.Invalid, "To delete a key space with all its data, repeat its name.");
-        await SendAsync(NewCommand(PoolAction.Delete, name), cancellationToken).ConfigureAwait(false);
+        var command = NewDeletion(name, confirmation) with { Erases = true, Store = cluster?.ToString() };
+        // A sequencer of 0.4.0 would ignore the id and delete the live space, but it refuses a plan.
+        if (cluster is not null) await PlanAsync(command, cancellationToken).ConfigureAwait(false);
+        await SendAsync(command, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Brings a deleted or replaced key space back, with its users and settings and a new cluster id. A space
+    /// that has replaced it is kept in turn.</summary>
+    /// <param name="name">The space.</param>
+    /// <param name="cluster">Its former <see cref="SpaceInfo.Cluster"/>, if several of this name are kept.</param>
+    /// <param name="newName">Another name for it, if its own is in use.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task<SpaceInfo> UndoSpaceAsync(
+        string name, Guid? cluster = null, string? newName = null, CancellationToken cancellationToken = default)
+    {
+        var command = NewSpace(PoolAction.Undo, name, null, null) with { Store = cluster?.ToString(), To = newName };
+        return (await SendAsync(command, cancellationToken).ConfigureAwait(false)).Spaces![0];
     }
 
     /// <summary>The nodes of the pool, with the memory that they have for key spaces.</summary>
@@ -155,7 +185,11 @@ public sealed partial class RecoverKvClient
             : NewCommand(action) with { Space = name };
     }
 
-    private static PoolCommand NewSpace(
+    private static PoolCommand NewDeletion(string name, string confirmation) => name == confirmation
+        ? NewCommand(PoolAction.Delete, name)
+        : throw new SpaceException(SpaceError.Invalid, "To delete a key space with all its data, repeat its name.");
+
+    internal static PoolCommand NewSpace(
         PoolAction action, string name, SpaceOptions? options, SpaceAdministrator? administrator)
     {
         if (administrator?.Password is { } given) RecoverKvClientOptions.CheckPassword(given);
@@ -167,6 +201,10 @@ public sealed partial class RecoverKvClient
             PasswordHash = administrator?.Password is { } password ? PasswordHash.Create(password) : null,
         };
     }
+
+    /// <summary>Asks what a command would do.</summary>
+    internal Task<PoolResult> PlanAsync(PoolCommand command, CancellationToken cancellation) => SendAsync(
+        command with { Action = PoolAction.Plan, Planned = command.Action, Token = Guid.NewGuid() }, cancellation);
 
     /// <summary>Sends any command about the pool.</summary>
     internal Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)

@@ -43,13 +43,13 @@ internal sealed class Terminal
     public Action<string> WriteLogLine { get; private init; }
 
     /// <summary>Whether a person types the input.</summary>
-    public bool InputIsTerminal { get; private init; }
+    public bool InputIsTerminal { get; init; }
 
     /// <summary>Whether a person sees the output.</summary>
     public bool OutputIsTerminal { get; }
 
     /// <summary>Whether a person sees the errors.</summary>
-    public bool ErrorIsTerminal { get; private init; }
+    public bool ErrorIsTerminal { get; init; }
 
     /// <summary>Draws tables on the standard output.</summary>
     /// <param name="widthOfFiles">How many columns there are where no person sees it.</param>

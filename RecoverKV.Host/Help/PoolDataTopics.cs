@@ -27,15 +27,19 @@ internal static class PoolDataTopics
             "recoverkv pool restore monday out --nodes a@db1:4051 --spares b@db2:4051"),
         "space restore" => new(
             """
-            If the name has several clusters in an archive, the pool's records select one. With --replace, the old data
-            is kept until the new space serves, and the revision continues 1000000000 above the old space's.
+            If the name has several clusters in an archive, the pool's records select one, or the command lists them.
+            With --replace, the old data is kept for `space undo`, and the revision continues 1000000000 above the old
+            space's. On a terminal, the command asks before another store's data replaces the space.
             """,
             "recoverkv space restore team-a s3://backups/kv --replace --time 10m",
             "recoverkv space restore copy monday --space team-a --quota 2GiB"),
         "archive purge" => new(
             """
-            Asks the running pool, as its root, and deletes only the clusters that this pool records as deleted. If the
-            name is in use again, or the space was replaced, select the earlier one with --cluster.
+            Asks the running pool, as its root, and deletes the cluster that this pool records as deleted. If the name
+            has several, or is in use, select one with --cluster.
+
+            A cluster from before a restore of the pool, also one of the default space, needs --cluster and --force.
+            Make sure that its pool is gone: an idle pool cannot be told from a lost one.
             """,
             "recoverkv archive purge s3://backups/kv --space team-a --confirm team-a"),
         _ => null,

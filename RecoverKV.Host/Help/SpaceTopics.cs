@@ -24,7 +24,8 @@ internal static class SpaceTopics
             The state is ready, creating, moving, degraded (a replica does not serve) or unavailable (there is no
             quorum). A * marks the sequencer.
             """,
-            "recoverkv space list"),
+            "recoverkv space list",
+            "recoverkv space list --deleted"),
         "space show" => new(
             """
             `status --space NAME` has more about the replicas, and also works while the default space is down.
@@ -43,10 +44,20 @@ internal static class SpaceTopics
             "recoverkv space move team-a node1 node4"),
         "space delete" => new(
             """
-            It first uploads the space's last writes to its archive, which stays, and warns if any are missing. A node
-            that is down deletes its replica when it returns.
+            It first uploads the space's last writes to its archive, which stays, and warns if any are missing. The
+            nodes keep the data for `space undo`, a day by default. With --erase and --cluster, it erases such data.
             """,
-            "recoverkv space delete team-a --confirm team-a"),
+            "recoverkv space delete team-a --dry-run",
+            "recoverkv space delete team-a --confirm team-a",
+            "recoverkv space delete team-a --confirm team-a --erase --cluster 3f2a"),
+        "space undo" => new(
+            """
+            Brings back a store from `space list --deleted`, with its users and settings. It gets a new cluster ID, so
+            restart its clients. A space that has replaced it is kept in turn. If an unrelated space has the name, use
+            --as.
+            """,
+            "recoverkv space undo team-a",
+            "recoverkv space undo team-a --cluster 3f2a --as team-a-old"),
         "space rescue" => new(
             """
             For a space that has lost its quorum for good. The replica with the most writes on a running node becomes a
@@ -72,7 +83,8 @@ internal static class SpaceTopics
         "pool vacate" => new(
             """
             Run it before you switch spares off; `member remove` runs it by itself. A replica that no node can take
-            stays, if its space keeps a quorum without it. Unlike `pool drain`, it leaves no mark on the nodes.
+            stays, if its space keeps a quorum without it. The nodes then get no new replicas until they have left the
+            pool or `pool undrain` is run.
             """,
             "recoverkv pool vacate spare1 spare2"),
         "pool adopt" => new(

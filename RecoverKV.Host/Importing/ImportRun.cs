@@ -3,6 +3,7 @@ using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Loading;
 
 namespace RecoverKV.Host.Importing;
@@ -72,16 +73,22 @@ internal sealed class ImportRun(
 
     /// <summary>Runs it into a new key space, instead of data directories.</summary>
     /// <exception cref="ImportException">etcd cannot be copied.</exception>
-    public Task<SpaceInfo> IntoSpaceAsync(NewSpace space, CancellationToken cancellation) =>
-        space.CreateAsync(async backup =>
-        {
-            var copied = await CopyAsync(backup, cancellation);
-            if (!copied.Access.IsEmpty)
-                Report(
-                    "warning: the users are copied without passwords, and authentication is disabled unless the space "
-                    + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
-            return (backup, copied.Bump);
-        }, cancellation);
+    public async Task<PoolResult> IntoSpaceAsync(NewSpace space, CancellationToken cancellation)
+    {
+        await using var client = await space.ConnectAsync(cancellation);
+        var change = await space.PlanAsync(client, await client.ListSpacesAsync(cancellation), cancellation);
+        using var scratch = new ScratchDirectory(null);
+        var backup = scratch.File("backup.rkv");
+        var copied = await CopyAsync(backup, cancellation);
+        if (!copied.Access.IsEmpty)
+            Report(
+                "warning: the users are copied without passwords, and authentication is disabled unless the space "
+                + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
+        await using var file = File.OpenRead(backup);
+        var result = await client.UploadAsync(change.Command, file, copied.Bump, cancellation);
+        Warnings.Print(terminal, result.Warnings);
+        return result;
+    }
 
     private FileStream Lock()
     {

@@ -23,7 +23,7 @@ internal sealed class DataFolder : IDisposable
             var folder = new DataFolder(Lock(path));
             try
             {
-                if (options.Fresh) Empty(path, [.. options.Plan(), .. options.PlanSpares()]);
+                if (options.Fresh) DeletedByFresh(options).ForEach(DirectoryContents.Delete);
                 else if (options.Changed is null) CheckSize(path, options.Nodes);
                 if (options.Changed is null) ChangedMembership.Delete(path);
                 // A partition is for the tests of one run.
@@ -66,9 +66,11 @@ internal sealed class DataFolder : IDisposable
             .Where(f => int.TryParse(Path.GetFileName(f)["node".Length..], NumberStyles.None, null, out _))
             .Where(NodeConfigFile.Marks)];
 
-    private static void Empty(string path, IReadOnlyList<LocalNode> plan)
+    /// <summary>The data directories that <c>--fresh</c> deletes.</summary>
+    /// <exception cref="UsageException">A node's directory has other files.</exception>
+    public static List<string> DeletedByFresh(LocalClusterOptions options)
     {
-        foreach (var node in plan)
+        foreach (var node in options.Plan().Concat(options.PlanSpares()))
         {
             if (!NodeConfigFile.Marks(node.Folder) && DirectoryContents.Of(node.Folder).Any())
                 throw new UsageException(
@@ -76,7 +78,7 @@ internal sealed class DataFolder : IDisposable
                     + "elsewhere");
         }
 
-        foreach (var folder in NodeFolders(path)) DirectoryContents.Delete(folder);
+        return Directory.Exists(options.Data) ? NodeFolders(Path.GetFullPath(options.Data)) : [];
     }
 
     private static void CheckSize(string path, int nodes)

@@ -44,7 +44,9 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
 
     /// <summary>The clusters of any key space in the same store.</summary>
     public async Task<List<ClusterArchive>> SiblingsAsync(string name, CancellationToken cancellation) =>
-        (await ClustersAsync(store, name, cancellation)).ConvertAll(id => new ClusterArchive(store, name, id, keys));
+        (await ClustersAsync(store, name, cancellation)).ConvertAll(id => Sibling(name, id));
+
+    public ClusterArchive Sibling(string name, Guid id) => new(store, name, id, keys);
 
     /// <summary>The snapshots, oldest first.</summary>
     public ValueTask<List<SnapshotName>> SnapshotsAsync(CancellationToken cancellation) => store

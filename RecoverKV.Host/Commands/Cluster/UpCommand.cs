@@ -41,6 +41,7 @@ internal static class UpCommand
         {
             Description = "Delete the existing node data in --data and start empty.",
         };
+        var dryRun = Arguments.Flag("--dry-run", "List the directories that --fresh would delete, and exit.");
         var chaos = new Option<bool>("--chaos") { Description = "Allow fault injection with `stop` and `partition`." };
         var tls = new Option<bool>("--tls")
         {
@@ -75,13 +76,15 @@ internal static class UpCommand
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
-            nodes, spares, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd,
-            httpPort, noHttp, json, settings,
+            nodes, spares, data, port, fresh, dryRun, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort,
+            noEtcd, httpPort, noHttp, json, settings,
         };
         command.SetAction(async (parsed, _) =>
         {
             if (parsed.GetValue(nodes) + parsed.GetValue(spares) > Run)
                 throw new UsageException($"--nodes and --spares must add up to at most {Run}");
+            if (parsed.GetValue(dryRun) && (!parsed.GetValue(fresh) || parsed.GetValue(json)))
+                throw new UsageException("--dry-run requires --fresh, and cannot be used with --json");
             OpenFileLimit.CheckForNode();
             using var free = parsed.GetValue(port) == 0 ? new PortReservation(4 * Run + 1) : null;
             var temporary =
@@ -126,6 +129,13 @@ internal static class UpCommand
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],
             }.WithRecordedNodes();
+            if (parsed.GetValue(dryRun))
+            {
+                foreach (var path in DataFolder.DeletedByFresh(options).Order(StringComparer.Ordinal))
+                    terminal.Out.WriteLine($"would delete {path}");
+                return Task.FromResult(ExitCode.Done);
+            }
+
             var (wanted, current) = (parsed.GetValue(nodes), options.Plan());
             if (IsGiven(parsed, nodes) && wanted != current.Count)
                 terminal.Error.WriteLine(

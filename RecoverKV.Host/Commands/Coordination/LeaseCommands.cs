@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
@@ -50,6 +51,9 @@ internal static class LeaseCommands
         var command = context.NewCommand("revoke", "Revoke a lease and delete its keys",
             async (parsed, client, cancellation) =>
             {
+                LeaseState? state = null;
+                if (!await KeyChange.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                    return state is null ? Absent(context.Terminal, parsed.GetValue(id)) : ExitCode.Done;
                 try
                 {
                     await client.RevokeLeaseAsync(parsed.GetValue(id), cancellation);
@@ -61,8 +65,16 @@ internal static class LeaseCommands
                 {
                     return Absent(context.Terminal, parsed.GetValue(id));
                 }
+
+                async Task<(long?, string)> CountAsync()
+                {
+                    state = await client.GetLeaseAsync(parsed.GetValue(id), cancellation);
+                    var more = state is { MoreKeys: true } ? "and more, " : "";
+                    return (state?.Keys.Count ?? 0, $"{more}with the lease {parsed.GetValue(id)}");
+                }
             });
         command.Add(id);
+        command.Add(ChangeSummary.NewOption());
         return command;
     }
 

@@ -88,13 +88,11 @@ internal sealed class ArchiveOptions
     public Task<T> UseAsync<T>(
         ParseResult parsed, string url, Func<ClusterArchive, ArchiveCoverage, Task<T>> work,
         CancellationToken cancellation) =>
-        UseAllAsync(parsed, url, null, (archives, coverage) => work(Only(archives), coverage), cancellation);
-
-    /// <exception cref="UsageException">There are several.</exception>
-    public static ClusterArchive Only(List<ClusterArchive> archives) =>
-        archives is [var only] ? only : throw new UsageException(
-            $"the archive has the clusters {string.Join(", ", archives.Select(archive => archive.Cluster))}; choose "
-            + "one with --cluster (see `recoverkv archive list`)");
+        UseAllAsync(
+            parsed, url, null,
+            async (archives, coverage) =>
+                await work(await ArchiveSelection.OnlyAsync(archives, cancellation), coverage),
+            cancellation);
 
     private static string? Variable(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

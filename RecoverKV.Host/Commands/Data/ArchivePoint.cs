@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
@@ -45,25 +46,28 @@ internal sealed class ArchivePoint
             throw new UsageException($"{given.Name} requires {requirement}");
     }
 
-    /// <inheritdoc cref="ArchiveReader.ReadAsync"/>
-    public Task<(Replay Replay, long NewestUid, ArchiveCoverage Coverage)> ReadAsync(
+    /// <summary>Rebuilds the state at the point. If it is to be restored under a name, this also returns how far the
+    /// archive's stores of that name and of its own have got.</summary>
+    public Task<(Replay Replay, List<StoreFigures> Reached, ArchiveCoverage Coverage)> ReadAsync(
         ParseResult parsed, string url, StepProgress progress, ArchiveSelection? selection,
-        CancellationToken cancellation)
+        CancellationToken cancellation, string? restoredAs = null)
     {
         var target = TargetOf(parsed);
         return Archive.UseAllAsync(parsed, url, selection?.Space, async (archives, coverage) =>
         {
             var chosen = selection is null || Archive.NamesCluster(parsed)
-                ? null
+                ? await ArchiveSelection.OnlyAsync(archives, cancellation)
                 : await selection.ChooseAsync(archives, target.Time, cancellation);
-            var reader = new ArchiveReader(
-                chosen ?? ArchiveOptions.Only(archives), progress.Show, text => progress.Report($"warning: {text}"));
+            var reader = new ArchiveReader(chosen, progress.Show, text => progress.Report($"warning: {text}"));
             var (replay, newest) = await reader.ReadAsync(target, cancellation);
             progress.Report(
                 $"reached {replay.Point}{(replay.Point.Uid == newest ? ", the latest point of the archive" : "")}; the "
                 + $"digest was verified at uid {replay.VerifiedUid}");
             if (selection is null) coverage.Report(progress);
-            return (replay, newest, coverage);
+            var reached = restoredAs is null
+                ? []
+                : await RevisionBump.ReachedAsync(chosen, restoredAs, progress, cancellation);
+            return (replay, reached, coverage);
         }, cancellation);
     }
 

@@ -4,25 +4,69 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Host.Commands.Data;
 
-/// <summary>A key space to read from an archive.</summary>
-/// <param name="Space">Its name.</param>
-/// <param name="Records">The spaces that have had this name in a running pool, the latest first.</param>
-internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Records)
+/// <summary>Resolves the name of a key space, with an optional time, to one store of an archive.</summary>
+/// <param name="Space">The name.</param>
+/// <param name="Own">The spaces that have had this name in a running pool.</param>
+/// <param name="Inherited">Those of the pools from which it was restored.</param>
+internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Own, List<SpaceRecord> Inherited)
 {
-    /// <summary>The cluster that was being written at a time, or else that of the latest space. Null if the pool knows
-    /// none of them.</summary>
-    /// <exception cref="UsageException">The archive has only earlier spaces, which may be another tenant's.</exception>
-    public async Task<ClusterArchive?> ChooseAsync(
-        List<ClusterArchive> archives, DateTimeOffset? time, CancellationToken cancellation)
+    // The archive does not record its retention time, so this stands for the shortest one in practice.
+    private static readonly TimeSpan ShortRetention = TimeSpan.FromHours(1);
+
+    /// <summary>Without a pool's records, a name resolves only if it has one store.</summary>
+    /// <exception cref="UsageException">There are several.</exception>
+    public static async Task<ClusterArchive> OnlyAsync(List<ClusterArchive> archives, CancellationToken cancellation) =>
+        archives is [var only] ? only : throw new UsageException(await ListAsync(archives, cancellation));
+
+    /// <summary>Lists the stores of a name with their time ranges, and says how to choose.</summary>
+    public static async Task<string> ListAsync(
+        List<ClusterArchive> archives, CancellationToken cancellation, string option = "--cluster")
     {
-        var known = await Generation.ReadAsync(
-            archives.Where(archive => Records.Exists(space => space.Cluster == archive.Cluster)), cancellation);
-        if (known.Count == 0) return null;
-        var at = time?.ToUnixTimeMilliseconds();
-        var chosen = known.Find(one => one.Start.Time <= at && at <= one.End.Time)
-            ?? known.Find(one => one.Cluster == Records[0].Cluster && (known.Count == 1 || !(at < one.Start.Time)));
-        return chosen?.Archive ?? throw new UsageException(
-            $"the archive does not have the latest key space named {Space} at that point; choose one of "
-            + $"{string.Join(", ", known)} with --cluster");
+        var found = await Generation.ReadAsync(archives, cancellation);
+        var stores = found.Select(one => $"{one}").Concat(
+            archives.Except(found.Select(one => one.Archive)).Select(one => $"{one.Cluster} (nothing restorable)"));
+        return $"the archive has these clusters of {archives[0].Space}: {string.Join(", ", stores)}; choose one with "
+            + $"{option} ID";
     }
+
+    /// <exception cref="UsageException">The records do not decide it.</exception>
+    public async Task<ClusterArchive> ChooseAsync(
+        List<ClusterArchive> archives, DateTimeOffset? time, CancellationToken cancellation) =>
+        archives is [var only] && !Own.Exists(space => space.Cluster == only.Cluster)
+            ? only
+            : Choose(await Generation.ReadAsync(archives, cancellation), time?.ToUnixTimeMilliseconds())?.Archive
+                ?? throw new UsageException(
+                    $"the pool's records do not say which store is meant; {await ListAsync(archives, cancellation)}");
+
+    /// <summary>The store that had the name at a time, or that has it now; null if that is uncertain.</summary>
+    public Generation? Choose(List<Generation> all, long? time)
+    {
+        var started = all.FindAll(one => one.Start.Time <= time);
+        if (started.Count == 0) return time is null || all.Count(IsKnown) == 1 ? Current(all) : null;
+
+        // Once this pool has a store of the name, those of a drill or of an original that lives on do not count.
+        if (started.Exists(IsOwn)) started = started.FindAll(IsOwn);
+        var candidates = started.FindAll(
+            one => !started.Exists(next => IsKnown(next) && one.End.Time < next.Start.Time));
+        if (candidates is not [var chosen] || !IsKnown(chosen)) return null;
+        if (time <= chosen.End.Time || chosen == Current(all)) return chosen;
+
+        // After its last write it was idle, unless the name had passed to a store whose archive lacks that time.
+        var isComplete = !all.Exists(one => one.Start.Time > time && one.SnapshotSpan >= ShortRetention)
+            && Own.Concat(Inherited).All(
+                space => space.Cluster == Guid.Empty || all.Exists(one => one.Cluster == space.Cluster));
+        return isComplete ? chosen : null;
+    }
+
+    // The live store, or else the only one that the pool has had.
+    private Generation? Current(List<Generation> all)
+    {
+        var space = Own.Find(one => one.Phase == SpacePhase.Open)
+            ?? (Own.FindAll(one => one.Cluster != Guid.Empty) is [var only] ? only : null);
+        return all.Find(one => one.Cluster == space?.Cluster);
+    }
+
+    private bool IsOwn(Generation one) => Own.Exists(space => space.Cluster == one.Cluster);
+
+    private bool IsKnown(Generation one) => IsOwn(one) || Inherited.Exists(space => space.Cluster == one.Cluster);
 }

@@ -37,7 +37,7 @@ internal sealed class ArchiveVerification(
             {
                 try
                 {
-                    await CheckAsync((await spaces.FindAsync(space, cancellation)).Own);
+                    await CheckAsync(await spaces.FindAsync(space, cancellation));
                 }
                 catch (ArchiveException e)
                 {

@@ -14,7 +14,7 @@ internal sealed class BumpRevisionOption
     {
         Description = "Add N to the revision and the uid, and mark all earlier revisions as compacted. Choose more "
             + "than the number of writes that may have been lost, such as 1000000000. For an archive, that is the "
-            + "default, and the number of archived writes after the restored point is added.",
+            + "default, and N counts from the highest revision and uid that it has for the key space.",
         HelpName = "N",
     };
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive.Format;
@@ -84,6 +86,7 @@ internal sealed class RestoreCommand
     {
         var restored = Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump);
         Report(plan, restored, null);
+        if (plan.Bump > 0) Warnings.Print(_terminal, [RevisionBump.Warning(plan.Bump)]);
         if (RecordedSpaces.AreIn(path, restored.Backup))
             _terminal.Error.WriteLine(
                 $"{Failures.Prefix}note: this covers only the default key space; `pool backup` and `pool restore` "
@@ -94,9 +97,9 @@ internal sealed class RestoreCommand
     {
         BackupCommands.Run(() => Backup.CheckTargets(given.Target, given.Nodes));
         using var progress = new StepProgress(_terminal);
-        var (replay, newest, coverage) =
-            await _point.ReadAsync(given.Parsed, given.Source, progress, null, cancellation);
-        var plan = given with { Bump = bump.Above(newest - replay.Point.Uid), Coverage = coverage };
+        var (replay, reached, coverage) =
+            await _point.ReadAsync(given.Parsed, given.Source, progress, null, cancellation, SpaceName.Default);
+        var plan = given with { Bump = bump.Above(replay.Info, reached), Coverage = coverage };
         progress.Show("writing the data directories", 0);
         BackupCommands.Run(() =>
         {

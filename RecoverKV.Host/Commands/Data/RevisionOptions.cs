@@ -2,17 +2,6 @@ using System.CommandLine;
 
 namespace RecoverKV.Host.Commands.Data;
 
-/// <summary>How a restore changes the revision.</summary>
-/// <param name="Given">The value of <c>--bump-revision</c>; 0 if it is absent.</param>
-/// <param name="Keeps">Whether <c>--keep-revision</c> is given.</param>
-internal readonly record struct RevisionBump(long Given, bool Keeps)
-{
-    private const long Margin = 1_000_000_000;
-
-    /// <summary>The bump of data whose cluster is known to have got further by so many writes.</summary>
-    public long Above(long ahead) => Keeps ? 0 : Math.Max(ahead, 0) + (Given > 0 ? Given : Margin);
-}
-
 /// <summary><c>--bump-revision N</c> and <c>--keep-revision</c></summary>
 internal sealed class RevisionOptions
 {

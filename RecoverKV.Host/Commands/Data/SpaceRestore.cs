@@ -1,6 +1,8 @@
 using System.CommandLine;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
+using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.PoolData;
 
 namespace RecoverKV.Host.Commands.Data;
 
@@ -8,51 +10,81 @@ namespace RecoverKV.Host.Commands.Data;
 internal sealed class SpaceRestore(
     Terminal terminal, ParseResult parsed, string source, ArchivePoint point, RevisionBump bump)
 {
-    /// <summary>What to read from an archive; null leaves that to the options.</summary>
-    public ArchiveSelection? Selection { get; init; }
+    /// <summary>The key space to read from an archive; null leaves that to the options.</summary>
+    public string? From { get; init; }
 
-    /// <summary>The space that is replaced, whose revisions must not repeat.</summary>
-    public SpaceInfo? Replaced { get; init; }
+    /// <summary>Whether another store's data may replace a space without a question.</summary>
+    public bool IsConfirmed { get; init; }
+
+    // Archived is null for a source that is not an archive.
+    private sealed record Input(string File, BackupInfo Info, string Origin, List<StoreFigures>? Archived = null);
 
     public Task<int> RunAsync(NewSpace space, CancellationToken cancellation) =>
-        InterruptSource.RunAsync(RestoreCommand.Failed, async ended =>
-        {
-            var created = await space.CreateAsync(
-                file => RestoreCommand.IsArchive(source) ? FromArchiveAsync(file, ended) : FromFileAsync(file, ended),
-                ended);
-            SpaceText.Print(terminal, parsed, created);
-            return ExitCode.Done;
-        }, cancellation);
+        InterruptSource.RunAsync(RestoreCommand.Failed, ended => RestoreAsync(space, ended), cancellation);
 
-    private async Task<(string, long)> FromFileAsync(string temporary, CancellationToken cancellation)
+    private async Task<int> RestoreAsync(NewSpace space, CancellationToken cancellation)
     {
-        var (backup, added) = (source, bump.Given);
+        await using var client = await space.ConnectAsync(cancellation);
+        var pool = await PoolHistory.AskAsync(client, cancellation);
+        var change = await space.PlanAsync(client, pool.Listed, cancellation);
+        using var scratch = new ScratchDirectory(null);
+        var temporary = scratch.File("backup.rkv");
+        var input = RestoreCommand.IsArchive(source)
+            ? await FromArchiveAsync(pool, space.Name, temporary, cancellation)
+            : await FromFileAsync(temporary, cancellation);
+
+        var (id, added) = (input.Info.Cluster, BumpOf(input, change.Plan.Removed, pool.FiguresOf(space.Name)));
+        var isForeign = space.Replaces && !pool.IsInLineage(space.Name, id);
+        List<string> warnings = [.. change.Warnings];
+        if (added == 0 || input.Archived is null && !change.IsByPool) warnings.Add(RevisionBump.Warning(added));
+        if (isForeign) warnings.Add($"the source is another store, and not a known predecessor of {space.Name}");
+        change = change with { Warnings = warnings };
+        var summary = change.Summary with { Source = new(pool.NameOf(id), id, input.Info.Totals.Keys, input.Origin) };
+        if (!summary.Announce(terminal, parsed)) return ExitCode.Done;
+        if (isForeign && !IsConfirmed)
+            await Confirmation.AskAsync(terminal, $"Replace {space.Name} with it?", cancellation);
+
+        await using var file = File.OpenRead(input.File);
+        var result = await client.UploadAsync(change.Command, file, added, cancellation);
+        SpaceText.Print(terminal, parsed, change.Report(terminal, result));
+        return ExitCode.Done;
+    }
+
+    private async Task<Input> FromFileAsync(string temporary, CancellationToken cancellation)
+    {
+        Input? input = null;
         await BackupStreams.ReadAsync(terminal, source, null, (path, _) =>
         {
             var info = Backup.Verify(path);
-            if (Replaced is not null) added = bump.Above(AheadOf(info));
             // A temporary copy would be deleted on return.
-            if (path != source) File.Move(path, backup = temporary);
+            if (path != source) File.Move(path, temporary);
+            input = new Input(
+                path == source ? source : temporary, info,
+                $"at revision {info.Totals.Revision}, from {(source == "-" ? "standard input" : source)}");
         }, cancellation);
-        return (backup, added);
+        return input!;
     }
 
-    private async Task<(string, long)> FromArchiveAsync(string temporary, CancellationToken cancellation)
+    private async Task<Input> FromArchiveAsync(
+        PoolHistory pool, string name, string temporary, CancellationToken cancellation)
     {
         using var progress = new StepProgress(terminal);
-        var (replay, newest, _) = await point.ReadAsync(parsed, source, progress, Selection, cancellation);
-        var added = bump.Above(Math.Max(newest - replay.Point.Uid, AheadOf(replay.Info)));
-        BackupCommands.Run(() => replay.Save(temporary, withHistory: bump.Keeps, cancellation));
-        return (temporary, added);
+        var (replay, reached, _) = await point.ReadAsync(
+            parsed, source, progress, From is null ? null : pool.SelectionOf(From), cancellation, name);
+        if (!ChangeSummary.IsDryRun(parsed))
+            BackupCommands.Run(() => replay.Save(temporary, withHistory: bump.Keeps, cancellation));
+        return new Input(temporary, replay.Info, $"at {replay.Point}, from {source}", reached);
     }
 
-    // A space of another cluster than the backup's may have been bumped itself, so no margin is safe.
-    private long AheadOf(BackupInfo backup) => Replaced switch
+    private long BumpOf(Input input, StoreInfo? replaced, IEnumerable<StoreFigures?> recorded)
     {
-        { HasFigures: true } => Replaced.Revision - backup.Totals.Revision,
-        not null when Replaced.Cluster != backup.Cluster && bump == default => throw new UsageException(
-            $"no replica of {Replaced.Name} tells its revision, and the data to restore is of another cluster, at "
-            + $"revision {backup.Totals.Revision}; use --bump-revision to continue above all that clients have seen"),
-        _ => 0,
-    };
+        if (replaced is null && input.Archived is null) return bump.Given;
+        // A space of another cluster than the backup's may have been bumped itself, so no margin is safe.
+        if (replaced is { Figures: null } && replaced.Id != input.Info.Cluster && bump == default)
+            throw new UsageException(
+                $"no replica of {replaced.Name} tells its revision, and the data to restore is of another cluster, at "
+                + $"revision {input.Info.Totals.Revision}; use --bump-revision to continue above all that clients have "
+                + "seen");
+        return bump.Above(input.Info, [replaced?.Figures, .. recorded, .. input.Archived ?? []]);
+    }
 }

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>delete KEY [--prefix] [--hex|--base64]</c></summary>
+/// <summary><c>delete KEY [--prefix] [--dry-run] [--hex|--base64]</c></summary>
 internal static class DeleteCommand
 {
     public static Command Create(CommandContext context)
@@ -16,17 +18,30 @@ internal static class DeleteCommand
             var key = words.KeyOf(parsed);
             return async (client, cancellation) =>
             {
-                var isDone = parsed.GetValue(prefix)
-                    ? await DeleteRangeAsync(context.Terminal, parsed, client, KeyRange.Prefix(key), cancellation)
+                var (isPrefix, count) = (parsed.GetValue(prefix), 0L);
+                var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Only(key);
+                if ((isPrefix || ChangeSummary.IsDryRun(parsed))
+                    && !await KeyChange.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                    return count > 0 ? ExitCode.Done : ExitCode.Negative;
+                var isDone = isPrefix
+                    ? await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation)
                     : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
                 if (isDone) return ExitCode.Done;
                 context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
                 return ExitCode.Negative;
+
+                async Task<(long?, string)> CountAsync()
+                {
+                    var query = new RangeQuery { Range = range, CountOnly = true };
+                    count = (await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation)).Count;
+                    return (count, $"{(isPrefix ? "with the prefix" : "named")} {words.Name(parsed)}");
+                }
             };
         });
         command.Aliases.Add("del");
         words = KeyArguments.Key(command);
         command.Add(prefix);
+        command.Add(ChangeSummary.NewOption());
         command.Add(JsonOutput.NewOption());
         return command;
     }

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
-using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Archive.Format;
 
 namespace RecoverKV.Host.Commands.PoolData;
 
@@ -12,27 +14,35 @@ internal static class ArchivePurgeCommand
     {
         var space = ArchiveOptions.Text(SpaceOption.Name, "NAME", "The deleted key space. Required.");
         var confirm = ArchiveOptions.Text("--confirm", "NAME", "The name again. Required.");
+        var force = Arguments.Flag("--force", "Purge a --cluster of an earlier pool, which must be gone for good.");
         var command = new Command("purge", "Delete the archive of a deleted key space")
         {
-            url, space, confirm, JsonOutput.NewOption(),
+            url, space, confirm, force, ChangeSummary.NewOption(), JsonOutput.NewOption(),
         };
         var (options, pool) = (new ArchiveOptions(command), new PoolConnectionOptions(command, terminal));
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetValue(space) ?? throw new UsageException("expected --space with a deleted key space");
-            if (name == SpaceName.Default) throw new UsageException("the default space's archive cannot be purged");
-            if (parsed.GetValue(confirm) != name)
+            var (isNamed, isForced) = (options.NamesCluster(parsed), parsed.GetValue(force));
+            if (name == SpaceName.Default && !isNamed)
+                throw new UsageException(
+                    "the default space's archive cannot be purged as a whole; choose a former cluster with --cluster "
+                    + "(see `recoverkv archive list`)");
+            if (isForced && !isNamed) throw new UsageException("--force requires --cluster");
+            if (parsed.GetValue(confirm) != name && !ChangeSummary.IsDryRun(parsed))
                 throw new UsageException(
                     $"{name} cannot be restored after this; to go ahead, repeat its name after --confirm");
             var (contact, connection) = pool.Read(parsed);
             return await options.UseAllAsync(parsed, parsed.GetRequiredValue(url), null, async (archives, _) =>
             {
-                var isNamed = options.NamesCluster(parsed);
-                if (isNamed) archives = [ArchiveOptions.Only(archives)];
+                if (isNamed) archives = [await ArchiveSelection.OnlyAsync(archives, cancellation)];
                 await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
-                var purged = await ChooseAsync(client, archives, isNamed, cancellation);
-                foreach (var archive in purged) await PurgeAsync(terminal, parsed, archive, cancellation);
-                foreach (var kept in archives.Except(purged))
+                var history = await PoolHistory.AskAsync(client, cancellation);
+                var guard = new PurgeGuard(history, TimeProvider.System) { IsNamed = isNamed, IsForced = isForced };
+                var purged = await guard.ChooseAsync(archives, cancellation);
+                if ((await SummarizeAsync(purged, history, cancellation)).Announce(terminal, parsed))
+                    await PurgeAsync(terminal, parsed, purged, cancellation);
+                foreach (var kept in archives.Except([purged]))
                     terminal.Error.WriteLine(
                         $"{Failures.Prefix}note: kept {name}/{kept.Cluster}, which this pool has no record of");
                 return ExitCode.Done;
@@ -41,28 +51,22 @@ internal static class ArchivePurgeCommand
         return command;
     }
 
-    // A name proves nothing: another pool at this URL may have a living space of the same name.
-    private static async Task<List<ClusterArchive>> ChooseAsync(
-        RecoverKvClient client, List<ClusterArchive> archives, bool isNamed, CancellationToken cancellation)
+    // Only a replay could count the keys, and a purge needs neither the archive's key nor the memory for that.
+    private static async Task<ChangeSummary> SummarizeAsync(
+        ClusterArchive archive, PoolHistory pool, CancellationToken cancellation)
     {
-        var (name, (recorded, listed)) = (archives[0].Space, await RecordedSpaces.AskAsync(client, cancellation));
-        var records = recorded.Named(name).ToLookup(space => space.Phase == SpacePhase.Deleted, space => space.Cluster);
-        var deleted = records[true].ToList();
-        var living = listed.Where(space => space.Name == name).Select(space => space.Cluster).Concat(records[false]);
-        if (living.Any(cluster => !isNamed || cluster == Guid.Empty || cluster == archives[0].Cluster))
-            throw new CommandFailedException(
-                $"the key space {name} exists, or has orphaned replicas; only a deleted space's archive can be purged"
-                + (deleted.Count > 0 && !isNamed ? ". Select an earlier space of this name with --cluster" : ""));
-        if (archives.FindAll(archive => deleted.Contains(archive.Cluster)) is [_, ..] known) return known;
-
-        var found = string.Join(", ", archives.Select(archive => $"{name}/{archive.Cluster}"));
-        // A space that 0.3.0 deleted has no recorded cluster.
-        var isOwn = deleted.Contains(Guid.Empty)
-            && await archives[0].SiblingsAsync(SpaceName.Default, cancellation) is [var only]
-            && only.Cluster == recorded.Cluster;
-        return isOwn && isNamed ? archives : throw new CommandFailedException(
-            $"this pool has no record of deleting {found}"
-            + (isOwn ? "; if that is the deleted space, select it with --cluster" : ", which may be another pool's"));
+        var (name, id, inventory) = (archive.Space, archive.Cluster, await Inventory.ReadAsync(archive, cancellation));
+        var sizes = await archive.PartsAsync(cancellation).Select(part => part.Bytes).ToListAsync(cancellation);
+        sizes.AddRange(inventory.Objects.Select(one => one.Bytes));
+        var detail = $"its archive of {sizes.Count} objects and {sizes.Sum()} bytes";
+        if (inventory.Objects.FirstOrDefault() is { } first)
+            detail += $", from {Point.Show(first.End.Time)} to {Point.Show(inventory.Newest.Time)}";
+        var keys = pool.Own.All.Find(space => space.Cluster == id)?.Figures?.Keys;
+        var erase = $"recoverkv space delete {name} --confirm {name} --erase --cluster {id}";
+        return new ChangeSummary("purge", name, new SummaryStore(name, id, keys, detail))
+        {
+            Warnings = pool.Kept.Any(store => store.Id == id) ? [$"the nodes still keep its data; see `{erase}`"] : [],
+        };
     }
 
     private static async Task PurgeAsync(

@@ -24,15 +24,15 @@ internal sealed class ArchivedSpaces(ClusterArchive root, RecordedSpaces recorde
     /// <summary>The clusters that the operator has chosen, whatever the catalogue says.</summary>
     public IReadOnlyList<Guid> Chosen { get; init; } = [];
 
-    /// <summary>The archive of an open space, and all that have its name.</summary>
+    /// <summary>The archive of an open space.</summary>
     /// <exception cref="ArchiveException">It has none, or which one is its own is unknown.</exception>
-    public async Task<(ClusterArchive Own, List<Generation> All)> FindAsync(
-        SpaceRecord space, CancellationToken cancellation)
+    public async Task<ClusterArchive> FindAsync(SpaceRecord space, CancellationToken cancellation)
     {
-        var all = await Generation.ReadAsync(await root.SiblingsAsync(space.Name, cancellation), cancellation);
+        var archives = await root.SiblingsAsync(space.Name, cancellation);
+        var all = await Generation.ReadAsync(archives, cancellation);
         if (all.Count == 0) throw new ArchiveException("the archive has nothing of it");
         var own = all.Find(one => Chosen.Contains(one.Cluster)) ?? all.Find(one => one.Cluster == space.Cluster);
-        if (own is not null) return (own.Archive, all);
+        if (own is not null) return own.Archive;
         if (space.Cluster != Guid.Empty)
             throw new ArchiveException($"the archive lacks its cluster {space.Cluster}");
 
@@ -40,10 +40,10 @@ internal sealed class ArchivedSpaces(ClusterArchive root, RecordedSpaces recorde
         // could give a deleted tenant's data to its successor.
         var unclaimed = all.FindAll(one => one.Start.Time <= Until && !IsRecorded(one.Cluster));
         return unclaimed.Count == WithoutCluster(space.Name)
-            ? (unclaimed[^1].Archive, all)
+            ? unclaimed[^1].Archive
             : throw new ArchiveException(
-                $"the catalogue does not record its cluster, and the archive has {string.Join(", ", all)}. "
-                + $"`pool restore {ChoiceOption} ID` selects one");
+                "the catalogue does not record its cluster, and "
+                + await ArchiveSelection.ListAsync(archives, cancellation, $"pool restore {ChoiceOption}"));
     }
 
     /// <summary>The spaces that may have been opened after the catalogue's point.</summary>

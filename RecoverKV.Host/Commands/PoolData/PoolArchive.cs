@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Restoring;
@@ -32,7 +33,8 @@ internal sealed class PoolArchive(
             Chosen = chosen,
         };
         if (chosen.Count > 0) await CheckChosenAsync(_spaces.Recorded, cancellation);
-        return (await SaveAsync(replay, newest - replay.Point.Uid, temporary, cancellation), _spaces.Recorded);
+        var reached = await RevisionBump.ReachedAsync(root, root.Space, progress, cancellation);
+        return (await SaveAsync(replay, reached, temporary, cancellation), _spaces.Recorded);
     }
 
     /// <inheritdoc/>
@@ -45,15 +47,11 @@ internal sealed class PoolArchive(
     /// <inheritdoc/>
     public async Task<SpaceCopy> ReadAsync(SpaceRecord space, string temporary, CancellationToken cancellation)
     {
-        var (own, all) = await _spaces!.FindAsync(space, cancellation);
+        var own = await _spaces!.FindAsync(space, cancellation);
         using var memory = await _memory.AcquireAsync((int)Math.Min(space.Cost >> 20, BudgetMiB), cancellation);
-        var (replay, newest) =
-            await ReaderOf(own, (_, _) => { }).ReadAsync(new Target(Time: target.Time), cancellation);
-        // Its clients may have seen the revisions of a later space of this name.
-        var ahead = Math.Max(
-            Math.Max(newest, all.Max(one => one.End.Uid)) - replay.Point.Uid,
-            all.Max(one => one.End.Revision) - replay.Point.Revision);
-        return await SaveAsync(replay, ahead, temporary, cancellation);
+        var (replay, _) = await ReaderOf(own, (_, _) => { }).ReadAsync(new Target(Time: target.Time), cancellation);
+        var reached = await RevisionBump.ReachedAsync(own, own.Space, progress, cancellation);
+        return await SaveAsync(replay, reached, temporary, cancellation);
     }
 
     /// <inheritdoc/>
@@ -77,10 +75,11 @@ internal sealed class PoolArchive(
     private ArchiveReader ReaderOf(ClusterArchive archive, Action<string, double> show) =>
         new(archive, show, text => progress.Report($"warning: {archive.Space}: {text}"));
 
-    private Task<SpaceCopy> SaveAsync(Replay replay, long ahead, string file, CancellationToken cancellation) =>
+    private Task<SpaceCopy> SaveAsync(
+        Replay replay, List<StoreFigures> reached, string file, CancellationToken cancellation) =>
         OwnThread.Run(() =>
         {
             replay.Save(file, withHistory: bump.Keeps, cancellation);
-            return new SpaceCopy(file, replay.Info, bump.Above(ahead), replay.Point);
+            return new SpaceCopy(file, replay.Info, bump.Above(replay.Info, reached), replay.Point);
         }, cancellation);
 }

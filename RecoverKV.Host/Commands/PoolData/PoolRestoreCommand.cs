@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 
 namespace RecoverKV.Host.Commands.PoolData;
@@ -58,6 +59,8 @@ internal sealed class PoolRestoreCommand
             var (restored, failures) = await RestoreAsync(parsed, pool, cancellation);
             foreach (var space in restored) Print(parsed, directory, space);
             if (restored[0].Source is { Bump: 0 } kept) BumpRevisionOption.Report(_terminal, kept.Info, 0);
+            else if (restored[0].Source is { Point: null } file)
+                Warnings.Print(_terminal, [RevisionBump.Warning(file.Bump)]);
             if (!SpaceFailure.Report(_terminal, parsed, failures, "the pool is restored, but without"))
                 return ExitCode.Done;
             _terminal.Error.WriteLine($"{Failures.Prefix}once it runs, add each from a source and point that has it:");

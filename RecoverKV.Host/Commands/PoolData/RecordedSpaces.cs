@@ -13,7 +13,7 @@ namespace RecoverKV.Host.Commands.PoolData;
 /// <summary>The key spaces that a default space's keys record, including deleted and unfinished ones.</summary>
 internal sealed class RecordedSpaces
 {
-    private RecordedSpaces(Guid cluster, IEnumerable<ReadOnlyMemory<byte>> values)
+    public RecordedSpaces(Guid cluster, IEnumerable<ReadOnlyMemory<byte>> values)
     {
         Cluster = cluster;
         try
@@ -48,23 +48,22 @@ internal sealed class RecordedSpaces
     /// <summary>Whether a verified backup has any record, readable or not.</summary>
     public static bool AreIn(string path, BackupInfo backup) => ValuesIn(path, backup).Count > 0;
 
-    /// <summary>Asks a running pool, which also describes its spaces. That needs the role root.</summary>
-    public static async Task<(RecordedSpaces Recorded, IReadOnlyList<SpaceInfo> Listed)> AskAsync(
-        RecoverKvClient client, CancellationToken cancellation)
-    {
-        // First, because it makes the controller of a restored pool write the keys.
-        var listed = await client.ListSpacesAsync(cancellation);
-        var cluster = (await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation)).Cluster;
-        var range = await client.RangeAsync(KeyRange.Prefix(PrefixOf(cluster)), cancellation);
-        return (new RecordedSpaces(cluster, range.Items.Select(item => item.Value)), listed);
-    }
-
     /// <summary>The spaces that have had a name: any open one first, and then the latest.</summary>
     public List<SpaceRecord> Named(string name) =>
     [
         .. All.Where(space => space.Name == name)
             .OrderByDescending(space => (space.Phase == SpacePhase.Open, space.Version)),
     ];
+
+    /// <summary>The open space of a name, and those whose place it has taken, directly or not.</summary>
+    public List<SpaceRecord> Lineage(string name)
+    {
+        var found = Open.FindAll(space => space.Name == name);
+        while (found is [.., var last] && All.Find(space => space.Id == last.Replaces) is { } earlier
+            && !found.Contains(earlier))
+            found.Add(earlier);
+        return found;
+    }
 
     private static List<ReadOnlyMemory<byte>> ValuesIn(string path, BackupInfo backup)
     {

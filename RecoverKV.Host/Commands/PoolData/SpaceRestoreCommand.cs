@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 
 namespace RecoverKV.Host.Commands.PoolData;
@@ -21,6 +22,12 @@ internal sealed class SpaceRestoreCommand
     private readonly Option<bool> _force = Arguments.Flag(
         "--force", "Replace a space although most of its nodes do not respond. Switch them off first.");
 
+    private readonly Option<bool> _erase =
+        Arguments.Flag("--erase", "Erase the replaced data at once. This cannot be undone.");
+
+    private readonly Option<bool> _yes =
+        Arguments.Flag("--yes", "Do not ask before the data of another store replaces the space.");
+
     // Without the environment's default, which would put one tenant's data into another's space.
     private readonly Option<string?> _from = ArchiveOptions.Text(
         SpaceOption.Name, "NAME", "The key space to read from an archive or a pool backup. Default: the same name.");
@@ -38,7 +45,7 @@ internal sealed class SpaceRestoreCommand
         _terminal = terminal;
         _command = new Command("restore", "Restore a key space from a backup, snapshot or archive")
         {
-            _name, _source, _replace, _force, _from, JsonOutput.NewOption(),
+            _name, _source, _replace, _force, _erase, _yes, ChangeSummary.NewOption(), _from, JsonOutput.NewOption(),
         };
         (_revision, _point) = (new RevisionOptions(_command), new ArchivePoint(_command));
         (_settings, _administrator) = (new SpaceSettingsOptions(_command), new SpaceAdministratorOptions(_command));
@@ -55,27 +62,22 @@ internal sealed class SpaceRestoreCommand
         if ((SpaceName.Check(name) ?? SpaceName.Check(from)) is { } problem) throw new UsageException(problem);
         if (name == SpaceName.Default)
             throw new UsageException("the default space is restored offline, with `restore` or `pool restore`");
+        if (parsed.GetValue(_erase) && !replaces) throw new UsageException("--erase requires --replace");
         var (source, bump) = (SourceOf(parsed, from), _revision.Read(parsed));
         var (contact, connection) = _pool.Read(parsed);
         var (settings, administrator) =
             (_settings.Read(parsed), _administrator.Read(parsed, source == "-" ? null : _terminal.Input));
 
-        await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
-        var (recorded, listed) = await RecordedSpaces.AskAsync(client, cancellation);
-        var existing = listed.FirstOrDefault(space => space.Name == name && !space.IsOrphaned);
-        if (replaces && existing is null)
-            throw new CommandFailedException($"there is no key space {name} to replace; omit --replace to create it");
-        if (!replaces && existing is { State: not SpaceState.Creating })
-            throw new CommandFailedException($"the key space {name} already exists; use --replace or another name");
         var restore = new SpaceRestore(_terminal, parsed, source, _point, bump)
         {
-            Selection = new ArchiveSelection(from, recorded.Named(from)),
-            Replaced = existing,
+            From = from,
+            IsConfirmed = parsed.GetValue(_yes),
         };
         var target = new NewSpace(name, contact, connection, settings, administrator)
         {
             Replaces = replaces,
             IsForced = parsed.GetValue(_force),
+            Erases = parsed.GetValue(_erase),
         };
         return await restore.RunAsync(target, cancellation);
     }

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands.Spaces;
 
@@ -33,7 +34,7 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
         try
         {
             var result = await client.SendAsync(New(PoolAction.Vacate) with { IsLasting = isLasting }, cancellation);
-            RescueCommands.Warn(terminal, result);
+            Warnings.Print(terminal, result.Warnings);
             moves = result.Moves ?? [];
         }
         catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
@@ -7,38 +8,39 @@ internal sealed class NewSpace(
     string name, IReadOnlyList<string> contact, RecoverKvClientOptions connection, SpaceOptions settings,
     SpaceAdministrator? administrator)
 {
+    public string Name => name;
+
     /// <summary>Whether it takes the place of an existing space of that name.</summary>
     public bool Replaces { get; init; }
 
     /// <inheritdoc cref="PoolCommand.IsForced"/>
     public bool IsForced { get; init; }
 
-    /// <summary>Checks that the pool responds and the name is free, and only then makes and uploads a backup.</summary>
-    /// <param name="prepare">Gets a path for a temporary file. Returns the backup and the bump of its revision.</param>
-    /// <param name="cancellation">Cancels it.</param>
-    /// <exception cref="CommandFailedException">The space exists.</exception>
-    public async Task<SpaceInfo> CreateAsync(
-        Func<string, Task<(string Backup, long Bump)>> prepare, CancellationToken cancellation)
+    /// <inheritdoc cref="PoolCommand.Erases"/>
+    public bool Erases { get; init; }
+
+    public Task<RecoverKvClient> ConnectAsync(CancellationToken cancellation) =>
+        RecoverKvClient.ConnectAsync(contact, connection, cancellation);
+
+    /// <summary>Checks that the pool would take it, before the work of making a backup.</summary>
+    /// <exception cref="CommandFailedException">The name is taken, or there is nothing to replace.</exception>
+    public Task<PoolChange> PlanAsync(
+        RecoverKvClient client, IReadOnlyList<SpaceInfo> listed, CancellationToken cancellation)
     {
-        await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
-        var other = (await client.ListSpacesAsync(cancellation)).FirstOrDefault(space => space.Name == name);
-        if (other is not null && (!Replaces || other.IsOrphaned || other.State == SpaceState.Creating))
-            throw new CommandFailedException(other.State == SpaceState.Creating
-                ? $"the key space {name} is still being created; wait{(Replaces ? "" : ", or delete it")}"
-                : other.IsOrphaned ? $"an orphaned key space {name} exists; use `recoverkv pool adopt`, or delete it"
-                : $"the key space {name} already exists; use a new name, or `recoverkv space restore --replace`");
-        var directory = BackupStreams.CreateDirectory();
-        try
+        var other = listed.Where(space => space.Name == name).MinBy(space => space.IsOrphaned);
+        var problem = other switch
         {
-            var (backup, bump) = await prepare(Path.Combine(directory.FullName, "backup.rkv"));
-            await using var file = File.OpenRead(backup);
-            return other is null
-                ? await client.RestoreSpaceAsync(name, file, bump, settings, administrator, cancellation)
-                : await client.ReplaceSpaceAsync(name, file, bump, settings, administrator, IsForced, cancellation);
-        }
-        finally
-        {
-            directory.Delete(recursive: true);
-        }
+            null => Replaces ? $"there is no key space {name} to replace; omit --replace to create it" : null,
+            { State: SpaceState.Creating } =>
+                $"the key space {name} is still being created; wait{(Replaces ? "" : ", or delete it")}",
+            { IsOrphaned: true } => $"an orphaned key space {name} exists; use `recoverkv pool adopt`, or delete it",
+            _ => Replaces ? null
+                : $"the key space {name} already exists; use --replace with `space restore`, or another name",
+        };
+        if (problem is not null) throw new CommandFailedException(problem);
+        var command = RecoverKvClient.NewSpace(
+            Replaces ? PoolAction.BeginReplace : PoolAction.BeginRestore, name, settings, administrator);
+        return PoolChange.PlanAsync(
+            client, command with { IsForced = IsForced, Erases = Erases }, cancellation, other?.Cluster ?? Guid.Empty);
     }
 }

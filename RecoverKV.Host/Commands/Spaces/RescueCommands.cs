@@ -1,100 +1,120 @@
 using System.CommandLine;
 using RecoverKV.Client;
-using RecoverKV.Server;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands.Spaces;
 
-/// <summary><c>space rescue NAME</c> and <c>pool adopt [NAME]</c></summary>
+/// <summary><c>space rescue NAME</c>, <c>space undo NAME</c> and <c>pool adopt [NAME]</c></summary>
 internal static class RescueCommands
 {
     public static Command Rescue(CommandContext context)
     {
         var (name, rename, bump) = (SpaceCommands.Name(), As(), new BumpRevisionOption());
+        var cluster = PoolChange.ClusterOption();
         var confirm = ArchiveOptions.Text("--confirm", "NAME", "The name again. Required.");
         bump.Option.Description =
             "Add N to the revision and the uid. Default: 1000000000, or nothing if no write can be missing.";
         var command = context.NewPoolCommand("rescue", "Revive a key space from its last replica", parsed =>
         {
             var space = parsed.GetRequiredValue(name);
-            if (parsed.GetValue(confirm) != space)
+            if (parsed.GetValue(confirm) != space && !ChangeSummary.IsDryRun(parsed))
                 throw new UsageException(
-                    $"this discards the replicas of {space} on nodes that are down; to go ahead, repeat its name after "
-                    + "--confirm");
-            var request = New(PoolAction.Rescue, space, parsed.GetValue(rename)) with { Bump = bump.ValueOf(parsed) };
-            return async (client, end) =>
-            {
-                SpaceText.Print(context.Terminal, parsed, await SendAsync(context.Terminal, client, request, end));
-                return ExitCode.Done;
-            };
+                    $"this goes on without the replicas of {space} on nodes that are down; to go ahead, repeat its "
+                    + "name after --confirm");
+            var request = New(PoolAction.Rescue, space, parsed.GetValue(rename), parsed.GetValue(cluster));
+            return Sending(context.Terminal, parsed, request with { Bump = bump.ValueOf(parsed) });
         });
-        command.Add(name);
-        foreach (var option in (Option[])[confirm, rename, bump.Option]) command.Add(option);
-        return command;
+        return With(command, name, confirm, cluster, rename, bump.Option);
+    }
+
+    public static Command Undo(CommandContext context)
+    {
+        var (name, cluster, bump) = (SpaceCommands.Name(), PoolChange.ClusterOption(), new BumpRevisionOption());
+        var rename = ArchiveOptions.Text("--as", "NAME", "Bring it back under another name, beside any live space.");
+        var force = Arguments.Flag(
+            "--force", "Displace a space although most of its nodes do not respond. Switch them off first.");
+        bump.Option.Description =
+            "Add N to the revision and the uid. By default they continue above a space that is displaced.";
+        var command = context.NewPoolCommand("undo", "Bring back a deleted or replaced key space", parsed =>
+        {
+            var request = New(
+                PoolAction.Undo, parsed.GetRequiredValue(name), parsed.GetValue(rename), parsed.GetValue(cluster));
+            request = request with { Bump = bump.ValueOf(parsed), IsForced = parsed.GetValue(force) };
+            return Sending(context.Terminal, parsed, request);
+        });
+        return With(command, name, cluster, rename, force, bump.Option);
     }
 
     public static Command Adopt(CommandContext context)
     {
-        var (name, rename) = (SpaceCommands.Name(), As());
+        var (name, rename, cluster) = (SpaceCommands.Name(), As(), PoolChange.ClusterOption());
         (name.Arity, name.Description) = (ArgumentArity.ZeroOrOne, "The name of the orphaned space. Default: all.");
         var command = context.NewPoolCommand("adopt", "Take orphaned key spaces into the pool", parsed =>
-            (parsed.GetValue(name), parsed.GetValue(rename)) switch
+            (parsed.GetValue(name), parsed.GetValue(rename), parsed.GetValue(cluster)) switch
             {
-                (null, not null) => throw new UsageException($"{rename.Name} requires NAME"),
-                var (only, to) => (client, end) => AdoptAsync(context.Terminal, parsed, client, only, to, end),
+                (null, null, null) => (client, end) => AdoptAllAsync(context.Terminal, parsed, client, end),
+                (null, var to, _) => throw new UsageException($"{(to is null ? cluster : rename).Name} requires NAME"),
+                var (only, to, id) => Sending(context.Terminal, parsed, New(PoolAction.Adopt, only, to, id)),
             });
-        command.Add(name);
-        command.Add(rename);
-        return command;
+        return With(command, name, cluster, rename);
     }
 
-    /// <summary>Prints the warnings of a result on standard error.</summary>
-    public static void Warn(Terminal terminal, PoolResult result)
+    private static async Task<int> AdoptAllAsync(
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, CancellationToken end)
     {
-        foreach (var warning in result.Warnings ?? [])
-            terminal.Error.WriteLine(FailureText.OneLine($"{Failures.Prefix}warning: {warning}"));
-    }
-
-    private static async Task<int> AdoptAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, string? only, string? to, CancellationToken end)
-    {
-        var names = only is not null ? [only] : await OrphansAsync();
-        if (names.Count == 0) terminal.Error.WriteLine($"{Failures.Prefix}no running node has an orphaned key space");
-        List<string> failures = [];
-        foreach (var name in names.ToList())
+        var orphans = await OrphansAsync();
+        if (orphans.Count == 0) terminal.Error.WriteLine($"{Failures.Prefix}no running node has an orphaned key space");
+        Dictionary<string, string> failures = [];
+        foreach (var named in orphans)
         {
+            var name = named.Key;
             try
             {
-                await SendAsync(terminal, client, New(PoolAction.Adopt, name, to), end);
+                // Which of several orphans gets the name is the operator's choice. Without an id, the pool lists them.
+                var id = named.ToList() is [var only] ? only : Guid.Empty;
+                var change = await PoolChange.PlanAsync(client, New(PoolAction.Adopt, name, null, null), end, id);
+                await change.RunAsync(terminal, parsed, client, end);
             }
-            catch (SpaceException e) when (only is null)
+            catch (SpaceException e)
             {
                 // The pool may be adopting it by itself.
                 await new MoveWaiter(terminal).WaitAsync(
                     client, space => space.Name == name && space.State == SpaceState.Creating, end);
-                if ((await OrphansAsync()).Contains(name) && names.Remove(name)) failures.Add($"{name}: {e.Message}");
+                if ((await OrphansAsync()).Contains(name)) failures[name] = $"{name}: {e.Message}";
             }
         }
 
         var adopted = (await client.ListSpacesAsync(end))
-            .Where(space => !space.IsOrphaned && names.Exists(name => space.Name == (to ?? name))).ToList();
-        if (adopted.Count > 0) SpaceText.Print(terminal, parsed, adopted);
-        return failures.Count == 0 ? ExitCode.Done : throw new CommandFailedException(string.Join(' ', failures));
+            .Where(space => !space.IsOrphaned && orphans.Contains(space.Name) && !failures.ContainsKey(space.Name))
+            .ToList();
+        if (adopted.Count > 0 && !ChangeSummary.IsDryRun(parsed)) SpaceText.Print(terminal, parsed, adopted);
+        if (failures.Count > 0) throw new CommandFailedException(string.Join(' ', failures.Values));
+        return ExitCode.Done;
 
-        async Task<List<string>> OrphansAsync() =>
-            [.. (await client.ListSpacesAsync(end)).Where(space => space.IsOrphaned).Select(space => space.Name)];
+        async Task<ILookup<string, Guid>> OrphansAsync() => (await client.ListSpacesAsync(end))
+            .Where(space => space.IsOrphaned).ToLookup(space => space.Name, space => space.Cluster);
     }
 
     private static Option<string?> As() =>
         ArchiveOptions.Text("--as", "NAME", "Another name for an orphaned space, if its own is in use.");
 
-    private static PoolCommand New(PoolAction action, string space, string? rename) =>
-        new(action, Guid.NewGuid(), space) { SpaceId = Guid.NewGuid(), To = rename };
-
-    private static async Task<SpaceInfo> SendAsync(
-        Terminal terminal, RecoverKvClient client, PoolCommand command, CancellationToken cancellation)
+    private static Command With(Command command, Argument name, params Option[] options)
     {
-        var result = await client.SendAsync(command, cancellation);
-        Warn(terminal, result);
-        return result.Spaces![0];
+        command.Add(name);
+        foreach (var option in options.Append(ChangeSummary.NewOption())) command.Add(option);
+        return command;
     }
+
+    private static PoolCommand New(PoolAction action, string space, string? rename, string? store) =>
+        new(action, Guid.NewGuid(), space) { SpaceId = Guid.NewGuid(), To = rename, Store = store };
+
+    private static StoreCall Sending(Terminal terminal, ParseResult parsed, PoolCommand command) =>
+        async (client, end) =>
+        {
+            var change = await PoolChange.PlanAsync(client, command, end);
+            if (await change.RunAsync(terminal, parsed, client, end) is not { } result) return ExitCode.Done;
+            if (command.Action == PoolAction.Adopt) SpaceText.Print(terminal, parsed, result.Spaces!);
+            else SpaceText.Print(terminal, parsed, result);
+            return ExitCode.Done;
+        };
 }

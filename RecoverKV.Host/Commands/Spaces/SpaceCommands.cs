@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Spaces;
 
 namespace RecoverKV.Host.Commands;
@@ -10,7 +11,7 @@ internal static class SpaceCommands
     public static Command Create(CommandContext context) => new("space", "Create, manage and restore key spaces")
     {
         New(context), List(context), Show(context), Set(context), Move(context), Delete(context),
-        RescueCommands.Rescue(context),
+        RescueCommands.Undo(context), RescueCommands.Rescue(context),
     };
 
     public static Argument<string> Name()
@@ -39,21 +40,41 @@ internal static class SpaceCommands
         {
             var settings = options.Settings.Read(parsed);
             var user = options.Administrator.Read(parsed, context.FreeInput);
-            return Printing(
-                context, parsed,
-                (client, end) => client.CreateSpaceAsync(parsed.GetRequiredValue(name), settings, user, end));
+            return async (client, end) =>
+            {
+                var result = await client.SendAsync(
+                    RecoverKvClient.NewSpace(PoolAction.Create, parsed.GetRequiredValue(name), settings, user), end);
+                Warnings.Print(context.Terminal, result.Warnings);
+                SpaceText.Print(context.Terminal, parsed, result);
+                return ExitCode.Done;
+            };
         });
         command.Add(name);
         options = (new SpaceSettingsOptions(command), new SpaceAdministratorOptions(command));
         return command;
     }
 
-    private static Command List(CommandContext context) =>
-        context.NewPoolCommand("list", "List the key spaces", parsed => async (client, cancellation) =>
+    private static Command List(CommandContext context)
+    {
+        var deleted = Arguments.Flag("--deleted", "List the deleted and replaced stores that are kept for an undo.");
+        var command = context.NewPoolCommand("list", "List the key spaces", parsed => async (client, cancellation) =>
         {
-            SpaceText.Print(context.Terminal, parsed, await client.ListSpacesAsync(cancellation));
+            var result = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), cancellation);
+            if (parsed.GetValue(deleted))
+            {
+                KeptText.Print(context.Terminal, parsed, result.Kept ?? []);
+                return ExitCode.Done;
+            }
+
+            SpaceText.Print(context.Terminal, parsed, result.Spaces!);
+            if (result.Kept is [_, ..])
+                context.Terminal.Error.WriteLine(
+                    $"{Failures.Prefix}note: deleted or replaced data is kept; see `recoverkv space list --deleted`");
             return ExitCode.Done;
         });
+        command.Add(deleted);
+        return command;
+    }
 
     private static Command Show(CommandContext context)
     {
@@ -113,28 +134,38 @@ internal static class SpaceCommands
     {
         var (name, confirm) = (Name(), ArchiveOptions.Text("--confirm", "NAME", "The name again. Required."));
         var strict = Arguments.Flag("--if-archived", "Keep the space and fail, unless its archive has every write.");
+        var erase = Arguments.Flag("--erase", "Erase the data at once. This cannot be undone.");
+        var cluster = PoolChange.ClusterOption();
         var command = context.NewPoolCommand("delete", "Delete a key space with all its data", parsed =>
         {
             var space = parsed.GetRequiredValue(name);
-            if (parsed.GetValue(confirm) != space)
+            if (parsed.GetValue(confirm) != space && !ChangeSummary.IsDryRun(parsed))
                 throw new UsageException(
                     $"this deletes all data of {space}; to go ahead, repeat its name after --confirm");
-            return async (client, cancellation) =>
+            var action = parsed.GetValue(strict) ? PoolAction.DeleteIfArchived : PoolAction.Delete;
+            var request = new PoolCommand(action, Guid.NewGuid(), space)
             {
-                var action = parsed.GetValue(strict) ? PoolAction.DeleteIfArchived : PoolAction.Delete;
-                var result = await client.SendAsync(new PoolCommand(action, Guid.NewGuid(), space), cancellation);
-                RescueCommands.Warn(context.Terminal, result);
-                JsonOutput.Print(context.Terminal, parsed, $"Key space {space} deleted", json =>
+                Store = parsed.GetValue(cluster),
+                Erases = parsed.GetValue(erase),
+            };
+            return async (client, end) =>
+            {
+                var change = await PoolChange.PlanAsync(client, request, end);
+                if (await change.RunAsync(context.Terminal, parsed, client, end) is not { } result)
+                    return ExitCode.Done;
+                var which = request.Store is null ? "" : $" (store {change.Command.Store})";
+                JsonOutput.Print(context.Terminal, parsed, $"Key space {space}{which} deleted", json =>
                 {
                     json.WriteString("space", space);
-                    json.WriteStrings("warnings", result.Warnings ?? []);
+                    json.WriteString("store", change.Plan.Removed?.Id ?? Guid.Empty);
+                    KeptText.WriteOutcome(json, result);
                 });
                 return ExitCode.Done;
             };
         });
         command.Add(name);
-        command.Add(confirm);
-        command.Add(strict);
+        foreach (var option in (Option[])[confirm, strict, erase, cluster, ChangeSummary.NewOption()])
+            command.Add(option);
         return command;
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Spaces;
 using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 
@@ -13,6 +14,17 @@ internal static class SpaceText
     private const string Unknown = "unknown";
 
     public static string Name(SpaceState state) => state.ToString().ToLowerInvariant();
+
+    /// <summary>Prints the space that a command has made.</summary>
+    public static void Print(Terminal terminal, ParseResult parsed, PoolResult result)
+    {
+        if (!JsonOutput.IsRequested(parsed)) Print(terminal, parsed, result.Spaces![0]);
+        JsonOutput.Print(terminal, parsed, null, json =>
+        {
+            Write(json, result.Spaces![0]);
+            KeptText.WriteOutcome(json, result);
+        });
+    }
 
     public static void Print(Terminal terminal, ParseResult parsed, SpaceInfo space)
     {
@@ -141,7 +153,7 @@ internal static class SpaceText
         else foreach (var item in items) JsonOutput.Write(terminal, json => fields(json, item));
     }
 
-    private static void WriteOrNull(Utf8JsonWriter json, string name, double? number)
+    public static void WriteOrNull(Utf8JsonWriter json, string name, double? number)
     {
         if (number is { } known) json.WriteNumber(name, known);
         else json.WriteNull(name);
@@ -150,7 +162,7 @@ internal static class SpaceText
     private static string Figure(SpaceInfo space, string text) => space.HasFigures ? text : Unknown;
 
     private static (string, string?) NoteOn(SpaceInfo space) => (space.Name,
-        space.IsOrphaned ? "the catalogue does not list it; see `recoverkv pool adopt`"
+        space.IsOrphaned ? $"the catalogue does not list it; see `recoverkv pool adopt`. Its ID is {space.Cluster}"
         : space.IsArchiveBehind ? "its archive lacks recent writes"
         : null);
 

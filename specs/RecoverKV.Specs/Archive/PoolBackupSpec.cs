@@ -177,7 +177,7 @@ public sealed class PoolBackupSpec : IDisposable
     private string[] ClustersOf(string space) => Directory.GetDirectories(Path.Combine(_archive.Url, space));
 
     // A time that is after all earlier writes, and before all later ones.
-    private static async Task<string> NowAsync()
+    internal static async Task<string> NowAsync()
     {
         await Task.Delay(110);
         var now = DateTime.UtcNow;

@@ -26,6 +26,9 @@ public sealed class StoredPoolSpec : IDisposable
         Fails(3, "already contains data", await RunAsync(Restore));
         Assert.DoesNotContain("127.0.0.1", File.ReadAllText(_folder.File("DIR", "node1", "spaces", "catalogue")));
         await using var up = await RunningUp.StartAsync(_folder.File("DIR"), _ => ["--no-grpc", "--nodes", "1"]);
+        Assert.Equal(
+            CommandRun.Success($"would delete {_folder.File("DIR", "node1")}\n"),
+            await CommandRun.OfAsync(["up", "--data", _folder.File("DIR"), "--fresh", "--dry-run"]));
 
         foreach (var space in (string[])["default", "team-a", "team-b"])
         {

@@ -39,7 +39,8 @@ public sealed class BumpRevisionSpec : IDisposable
     {
         var (code, error) = await RunAsync(command, "--bump-revision", $"{Bump}");
         Assert.Equal(0, code);
-        Assert.DoesNotContain("warning", error, StringComparison.Ordinal);
+        var warning = command == "restore" ? "recoverkv: warning: a backup does not show what an archive has.*\n" : "";
+        Assert.Matches($"^recoverkv: the new cluster continues.*\n{warning}$", error);
 
         var state = Load();
         Assert.Equal((11 + Bump, 11 + Bump, _source.Digest), (state.Revision, state.Applied.Value, state.Digest));
