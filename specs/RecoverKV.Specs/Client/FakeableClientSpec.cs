@@ -32,11 +32,11 @@ public sealed class FakeableClientSpec
         [
             "AddRoleAsync", "AddUserAsync", "ChangePasswordAsync", "CheckpointAsync", "CompactAsync",
             "CreateSpaceAsync", "DeleteRoleAsync", "DeleteSpaceAsync", "DeleteUserAsync", "DisableAuthAsync",
-            "DisposeAsync", "DrainNodeAsync", "EnableAuthAsync", "GetRoleAsync", "GetSpaceAsync", "GetUserAsync",
-            "GrantPermissionAsync", "GrantRoleAsync", "IsAuthEnabledAsync", "ListPoolNodesAsync", "ListRolesAsync",
-            "ListSpacesAsync", "ListUsersAsync", "MoveSpaceAsync", "PartitionAsync", "RebalanceAsync",
-            "RestoreSpaceAsync", "RevokePermissionAsync", "RevokeRoleAsync", "StopNodeAsync", "UndrainNodeAsync",
-            "UpdateSpaceAsync",
+            "DisposeAsync", "DrainNodeAsync", "EnableAuthAsync", "EraseSpaceAsync", "GetRoleAsync", "GetSpaceAsync",
+            "GetUserAsync", "GrantPermissionAsync", "GrantRoleAsync", "IsAuthEnabledAsync", "ListPoolNodesAsync",
+            "ListRolesAsync", "ListSpacesAsync", "ListUsersAsync", "MoveSpaceAsync", "PartitionAsync", "RebalanceAsync",
+            "RestoreSpaceAsync", "RevokePermissionAsync", "RevokeRoleAsync", "StopNodeAsync", "UndoSpaceAsync",
+            "UndrainNodeAsync", "UpdateSpaceAsync",
         ],
         typeof(RecoverKvClient).GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             .Select(m => m.Name).Except(typeof(IRecoverKvClient).GetMethods().Select(m => m.Name)).Order());
