@@ -1,5 +1,7 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -8,22 +10,22 @@ namespace RecoverKV.PoolSimulation;
 /// <summary>Losses that need the operator. A restore uses the same addresses, and the spares survive it.</summary>
 internal sealed class Disasters(World world)
 {
-    private readonly List<(StoreFigures Root, Dictionary<SpaceRecord, StoreFigures> Spaces)> _points = [];
+    private readonly List<(Guid Cluster, StoreFigures Root, Dictionary<SpaceRecord, StoreFigures> Spaces)> _points = [];
 
     /// <summary>Remembers the present as a point of the archive, or as a backup of the pool.</summary>
     public void Remember() => _points.Add((
-        world.Root.Data,
+        world.Root.Cluster, world.Root.Data,
         world.Root.Records.Values.Where(space => space.Phase == SpacePhase.Open)
             .ToDictionary(space => space, space => world.Groups[space.Id].Data)));
 
     /// <param name="allSpaces">Whether it is <c>pool restore</c> onto empty disks, or else <c>restore</c>, which leaves
     /// the directory of the other spaces in place.</param>
-    public void Restore(bool allSpaces)
+    public async Task RestoreAsync(bool allSpaces)
     {
         world.Marks.Add(allSpaces ? "pool restore" : "restore in place");
         world.Trace(allSpaces ? "> pool restore" : "> restore in place");
         if (world.Root.CreatedAt > 1) world.Marks.Add("second restore");
-        var (root, spaces) = world.Random.Pick(_points);
+        var (cluster, root, spaces) = world.Random.Pick(_points);
         world.Members = Array.FindAll(world.Machines, machine => !machine.IsSpare);
         foreach (var member in world.Members)
         {
@@ -31,10 +33,10 @@ internal sealed class Disasters(World world)
             else member.Kill();
         }
 
-        world.Root = new RootSpace(world, Bumped(SpaceName.Default, root));
+        world.Root = new RootSpace(world, await BumpAsync(SpaceName.Default, cluster, root));
         world.Revisions.Restored(world.Root);
         world.Promises.Forget();
-        if (allSpaces && spaces.Count > 0) Write(spaces);
+        if (allSpaces && spaces.Count > 0) await WriteAsync(spaces);
         foreach (var member in world.Members) world.Faults.Heal(member);
     }
 
@@ -49,13 +51,18 @@ internal sealed class Disasters(World world)
         }
     }
 
-    private StoreFigures Bumped(string name, StoreFigures data)
+    private async Task<StoreFigures> BumpAsync(string name, Guid cluster, StoreFigures data)
     {
-        var bump = world.HasArchive ? data.Behind(world.Archived(name).Values) + 1_000_000_000 : 0;
+        if (!world.HasArchive) return data;
+        using var store = new ArchiveListing(world);
+        var source = new ClusterArchive(store, name, cluster, () => throw new NotSupportedException());
+        var bump = default(RevisionBump).Above(
+            new(cluster, new(data.Uid), new(data.Revision, data.Keys, 0, 0, 0), 0),
+            await RevisionBump.ReachedAsync(source, name, world.Trace, default));
         return data with { Uid = data.Uid + bump, Revision = data.Revision + bump };
     }
 
-    private void Write(Dictionary<SpaceRecord, StoreFigures> spaces)
+    private async Task WriteAsync(Dictionary<SpaceRecord, StoreFigures> spaces)
     {
         var placed = PoolRestoration.Place([.. spaces.Keys], [.. world.Members.Select(member => member.Name)]);
         List<CatalogueRecord> records =
@@ -65,8 +72,10 @@ internal sealed class Disasters(World world)
         ];
         foreach (var (old, data) in spaces)
         {
-            var space = PoolRestoration.Successor(old, world.Random.Guid(), placed[old.Id], Bumped(old.Name, data));
-            world.Add(new Group(world, space.Id, space.Name, space.Figures!, space.Nodes));
+            var start = await BumpAsync(old.Name, old.Cluster, data);
+            var space = PoolRestoration.Successor(old, world.Random.Guid(), placed[old.Id], start);
+            world.Add(new Group(world, space.Id, space.Name, start, space.Nodes));
+            world.Revisions.Opened(world.Groups[space.Id]);
             records.Add(space with { Cluster = world.Groups[space.Id].Cluster });
         }
 

@@ -140,7 +140,7 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
             },
             IsForeign = !follows,
             DiskCapacity = machine.IsOvercommitted ? 0 : 400 * GiB,
-            Free = new Headroom(30 * GiB, 70 * GiB),
+            Free = new Headroom(30 * GiB, 70 * GiB, 69 * GiB),
         };
     }
 }

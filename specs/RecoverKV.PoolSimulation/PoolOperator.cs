@@ -37,7 +37,7 @@ internal sealed class PoolOperator(World world)
             await (Random.Chance(0.03) ? ChangeMembersAsync() : ActAsync(list, listedAt));
             if (Random.Chance(disasters) && world.Groups.Values.FirstOrDefault(group => group.IsServing) is { } victim)
                 _disasters.LoseQuorum(victim);
-            if (Random.Chance(disasters)) _disasters.Restore(allSpaces: Random.Chance(0.5));
+            if (Random.Chance(disasters)) await _disasters.RestoreAsync(allSpaces: Random.Chance(0.5));
             if (Random.Chance(0.03)) Random.Pick(world.Machines).Node?.Replicas.GiveWay();
             if (Random.Chance(0.03)) Random.Pick(world.Machines).IsOvercommitted ^= true;
         }

@@ -66,7 +66,7 @@ internal sealed class ArchivePoint
             if (selection is null) coverage.Report(progress);
             var reached = restoredAs is null
                 ? []
-                : await RevisionBump.ReachedAsync(chosen, restoredAs, progress, cancellation);
+                : await RevisionBump.ReachedAsync(chosen, restoredAs, progress.Report, cancellation);
             return (replay, reached, coverage);
         }, cancellation);
     }

@@ -18,6 +18,13 @@ internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Own, Lis
     public static async Task<ClusterArchive> OnlyAsync(List<ClusterArchive> archives, CancellationToken cancellation) =>
         archives is [var only] ? only : throw new UsageException(await ListAsync(archives, cancellation));
 
+    /// <summary>The last of some stores if each has replaced the previous one; null if their name was reused.</summary>
+    public static SpaceRecord? LastOfOneSpace(List<SpaceRecord> records)
+    {
+        var opened = records.FindAll(one => one.Cluster != Guid.Empty);
+        return opened.FindAll(one => !opened.Exists(next => next.Replaces == one.Id)) is [var only] ? only : null;
+    }
+
     /// <summary>Lists the stores of a name with their time ranges, and says how to choose.</summary>
     public static async Task<string> ListAsync(
         List<ClusterArchive> archives, CancellationToken cancellation, string option = "--cluster")
@@ -58,11 +65,10 @@ internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Own, Lis
         return isComplete ? chosen : null;
     }
 
-    // The live store, or else the only one that the pool has had.
+    // The live store, or else the last of the only space that the pool has had.
     private Generation? Current(List<Generation> all)
     {
-        var space = Own.Find(one => one.Phase == SpacePhase.Open)
-            ?? (Own.FindAll(one => one.Cluster != Guid.Empty) is [var only] ? only : null);
+        var space = Own.Find(one => one.Phase == SpacePhase.Open) ?? LastOfOneSpace(Own);
         return all.Find(one => one.Cluster == space?.Cluster);
     }
 

@@ -6,6 +6,7 @@ using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands;
 

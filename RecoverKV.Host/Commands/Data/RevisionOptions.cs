@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands.Data;
 

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.PoolData;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands.Data;
 

@@ -40,9 +40,13 @@ internal static class ArchivePurgeCommand
                 var history = await PoolHistory.AskAsync(client, cancellation);
                 var guard = new PurgeGuard(history, TimeProvider.System) { IsNamed = isNamed, IsForced = isForced };
                 var purged = await guard.ChooseAsync(archives, cancellation);
-                if ((await SummarizeAsync(purged, history, cancellation)).Announce(terminal, parsed))
-                    await PurgeAsync(terminal, parsed, purged, cancellation);
-                foreach (var kept in archives.Except([purged]))
+                foreach (var archive in purged)
+                {
+                    if ((await SummarizeAsync(archive, history, cancellation)).Announce(terminal, parsed))
+                        await PurgeAsync(terminal, parsed, archive, cancellation);
+                }
+
+                foreach (var kept in archives.Except(purged))
                     terminal.Error.WriteLine(
                         $"{Failures.Prefix}note: kept {name}/{kept.Cluster}, which this pool has no record of");
                 return ExitCode.Done;

@@ -33,7 +33,7 @@ internal sealed class PoolArchive(
             Chosen = chosen,
         };
         if (chosen.Count > 0) await CheckChosenAsync(_spaces.Recorded, cancellation);
-        var reached = await RevisionBump.ReachedAsync(root, root.Space, progress, cancellation);
+        var reached = await RevisionBump.ReachedAsync(root, root.Space, progress.Report, cancellation);
         return (await SaveAsync(replay, reached, temporary, cancellation), _spaces.Recorded);
     }
 
@@ -50,7 +50,7 @@ internal sealed class PoolArchive(
         var own = await _spaces!.FindAsync(space, cancellation);
         using var memory = await _memory.AcquireAsync((int)Math.Min(space.Cost >> 20, BudgetMiB), cancellation);
         var (replay, _) = await ReaderOf(own, (_, _) => { }).ReadAsync(new Target(Time: target.Time), cancellation);
-        var reached = await RevisionBump.ReachedAsync(own, own.Space, progress, cancellation);
+        var reached = await RevisionBump.ReachedAsync(own, own.Space, progress.Report, cancellation);
         return await SaveAsync(replay, reached, temporary, cancellation);
     }
 

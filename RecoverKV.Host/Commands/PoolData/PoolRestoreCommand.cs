@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands.PoolData;
 

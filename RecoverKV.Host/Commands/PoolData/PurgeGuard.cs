@@ -22,7 +22,7 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
     public bool IsForced { get; init; }
 
     /// <exception cref="CommandFailedException">None may be purged, or the name can mean several.</exception>
-    public async Task<ClusterArchive> ChooseAsync(List<ClusterArchive> archives, CancellationToken cancellation)
+    public async Task<List<ClusterArchive>> ChooseAsync(List<ClusterArchive> archives, CancellationToken cancellation)
     {
         var name = archives[0].Space;
         var records = pool.Own.Named(name).ToLookup(space => space.Phase == SpacePhase.Deleted, space => space.Cluster);
@@ -33,20 +33,22 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
             throw await RefusalAsync(
                 $"the key space {name} exists, or has orphaned replicas; only an earlier store can be purged");
         var deleted = archives.FindAll(archive => records[true].Contains(archive.Cluster));
-        if (deleted.Count > 0)
-            return deleted is [var one] ? one : throw await RefusalAsync("this pool has deleted several such stores");
+        var archived = pool.Own.Named(name).FindAll(space => deleted.Exists(one => one.Cluster == space.Cluster));
+        if (deleted.Count > 1 && ArchiveSelection.LastOfOneSpace(archived) is null)
+            throw await RefusalAsync("this pool has deleted several such stores");
+        if (deleted.Count > 0) return deleted;
 
         var pools = await archives[0].SiblingsAsync(SpaceName.Default, cancellation);
         // A space that 0.3.0 deleted has no recorded cluster.
         if (IsNamed && records[true].Contains(Guid.Empty) && pools is [var only] && only.Cluster == pool.Own.Cluster
             && FormerPoolsOf(archives[0]).Count == 0)
-            return archives[0];
+            return [archives[0]];
         if (!IsForced)
             throw await RefusalAsync(
                 $"this pool has no record of deleting that store of {name}, which may be another pool's. If that pool "
                 + "is gone for good, as after a restore, add --force");
         await CheckGoneAsync(archives[0], pools, cancellation);
-        return archives[0];
+        return [archives[0]];
 
         async Task<CommandFailedException> RefusalAsync(string why) =>
             new(IsNamed ? why : $"{why}; {await ArchiveSelection.ListAsync(archives, cancellation)}");

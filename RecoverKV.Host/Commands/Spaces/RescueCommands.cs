@@ -32,7 +32,8 @@ internal static class RescueCommands
         var (name, cluster, bump) = (SpaceCommands.Name(), PoolChange.ClusterOption(), new BumpRevisionOption());
         var rename = ArchiveOptions.Text("--as", "NAME", "Bring it back under another name, beside any live space.");
         var force = Arguments.Flag(
-            "--force", "Displace a space although most of its nodes do not respond. Switch them off first.");
+            "--force",
+            "Go on although most nodes of either store do not respond. Switch them off first. Writes may be missing.");
         bump.Option.Description =
             "Add N to the revision and the uid. By default they continue above a space that is displaced.";
         var command = context.NewPoolCommand("undo", "Bring back a deleted or replaced key space", parsed =>

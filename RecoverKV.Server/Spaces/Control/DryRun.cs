@@ -24,9 +24,10 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
             throw new SpaceException(SpaceError.NeedsUpgrade, $"{older} runs an older release; upgrade it first");
         if (action is PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo)
         {
-            var (_, source, displaced) = Revival.Begin(survey, command);
+            var revival = Revival.Begin(survey, command);
+            var ((_, source, displaced), loss) = (revival, revival.Forecast(survey, command));
             var end = displaced is null ? null : survey.KeptUntil;
-            return new PoolResult { Plan = new(displaced?.Info, await CountAsync(survey, source), end) };
+            return Result(survey, new(displaced?.Info, await CountAsync(survey, source), end), [loss]);
         }
 
         var record = new CatalogueEditor(survey, command).Edit().OfType<SpaceRecord>().FirstOrDefault();
@@ -34,15 +35,30 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
             ? await CountAsync(survey, NamedStore.Resolve(survey, command))
             : null;
         var until = deletes ? record?.Kept?.Until : removed is null || command.Erases ? null : survey.KeptUntil;
-        return new PoolResult { Plan = new(removed, null, until), Warnings = record?.Warnings };
+        return Result(survey, new(removed, null, until), record?.Warnings ?? []);
     }
 
-    // Only its files tell how many keys an orphan has. They are read where its whole quota fits into memory.
+    private static PoolResult Result(PoolSurvey survey, StorePlan plan, IEnumerable<string?> warnings)
+    {
+        var holders = plan.KeptUntil is null ? [] : plan.Removed!.Nodes;
+        var full = Array.FindAll(holders, node => survey.Nodes.GetValueOrDefault(node)?.Report?.Free?.Surplus < 0);
+        if (full.Length > 0)
+            warnings = warnings.Append(
+                $"disk space is short on {string.Join(", ", full)}, where the old data will not be kept for an undo");
+        return new PoolResult
+        {
+            Plan = full.Length > 0 && full.Length == holders.Length ? plan with { KeptUntil = null } : plan,
+            Warnings = [.. warnings.OfType<string>()],
+        };
+    }
+
+    // Only its files tell how many keys an orphan has. They are copied and loaded, where that displaces nothing.
     private async Task<StoreInfo> CountAsync(PoolSurvey survey, NamedStore store)
     {
         if (store is not { Info.Figures: null, Stopped: { IsRunning: false } orphan, Space.Quota: > 0 }
             || orphan.Holders.Select(name => survey.Nodes[name])
-                .FirstOrDefault(holder => holder.Report!.Free?.Memory >= store.Space.Cost) is not { } node)
+                .FirstOrDefault(holder => holder.Report!.Free is { } free && free.Memory >= store.Space.Cost
+                    && free.Surplus >= SpaceDisk.For(store.Space.Quota)) is not { } node)
             return store.Info;
         var response = await host.CallAsync(
             Member.Parse($"{node.Name}@{node.Record.Address}"), new NodeCall.Inspect(store.Space, null), CountingTime,

@@ -68,6 +68,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             command.SpaceId, command.Bump, command.Administrator, command.PasswordHash,
             host.Root.IsAuthEnabled,
             principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
+        if (command.Action == PoolAction.FinishRestore)
+            prepare = prepare with { Memory = MemoryFor(await controller.EditAsync(_ => []), NewSpace(command)) };
         return await OpenAsync(command, prepare, (survey, space) =>
             space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, command.Erases)]);
     }
@@ -125,6 +127,14 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             };
         }
     }
+
+    // A replacement may always take what the old space has used, which may not have stopped yet.
+    private static long? MemoryFor(PoolSurvey survey, SpaceRecord space) =>
+        space.Nodes.Min(node => survey.Nodes[node].Report?.Free?.Memory + survey.Nodes[node].Report?.Replicas
+            .Where(replica => replica.Space == space.Replaces).Sum(replica => replica.UsedBytes)) is { } free
+        && free < space.Quota
+            ? Math.Max(free, space.ReplacedFigures?.UsedBytes ?? 0)
+            : null;
 
     private static string? Repetition(string name, ReplicaReport first, Dictionary<Guid, StoreFigures>? archived)
     {

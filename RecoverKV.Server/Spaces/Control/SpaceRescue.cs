@@ -80,22 +80,6 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
     private static Orphan? SourceOf(PoolSurvey survey, SpaceRecord space) =>
         survey.Stopped.Find(found => found.Space.Id == (space.Source == Guid.Empty ? space.Replaces : space.Source));
 
-    // Why writes may be missing; null if none can be.
-    private static string? LossOf(PoolCommand command, PoolSurvey survey, SpaceRecord old, int intact, int members)
-    {
-        if (2 * intact > members) return null;
-        var loss = $"only {intact} of the {members} replicas of {old.Name} are present and intact, so its last writes "
-            + "may be missing";
-        var advice = command switch
-        {
-            { Action: PoolAction.Adopt } => "add its nodes, or use `recoverkv space rescue`",
-            { Action: PoolAction.Undo, IsForced: false } when !old.Nodes.All(survey.Responds) =>
-                "start its nodes, or add --force",
-            _ => null,
-        };
-        return advice is null ? loss : throw new SpaceException(SpaceError.Unavailable, $"{loss}; {advice}");
-    }
-
     private static IEnumerable<SpaceRecord> Retire(
         PoolSurvey survey, SpaceRecord space, Orphan inspected, StoreFigures data, bool erases)
     {
@@ -111,12 +95,10 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
     {
         var orphan = SourceOf(survey, space);
         var found = orphan is null ? [] : await InspectAsync(orphan);
-        if (found is not [var (donor, best), ..])
-            throw new SpaceException(
-                SpaceError.Unavailable,
-                $"no running node has data of {command.Space}; start one that has, or restore it from a backup");
+        if (found is not [var (donor, best), ..]) throw Revival.NoData(command);
         var (old, newest) = (orphan!.Space, found.MaxBy(replica => replica.Remains.Epoch).Remains);
-        var loss = LossOf(command, survey, old, found.Count(replica => replica.Remains.IsIntact), newest.Members);
+        var intact = found.Count(replica => replica.Remains.IsIntact);
+        var loss = Revival.LossOf(command, survey, old, intact, newest.Members);
         var bump = Revival.BumpOf(survey.Catalogue, space, best.Figures, command.Bump, loss is not null);
         var note = loss is null ? null
             : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher";

@@ -24,12 +24,13 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     public static readonly TimeSpan LongWork = TimeSpan.FromDays(7);
 
     // One at a time, because each loads a replica into memory.
-    private readonly SemaphoreSlim _inspecting = new(1);
+    private readonly Lock _inspecting = new();
 
     // A new controller asks again while the work for the previous one may still run.
     private readonly ConcurrentDictionary<Guid, Lazy<Task<ReplicaReport?>>> _foundings = [];
     private readonly SpaceBackups _backups = new(host);
     private readonly NodeReporter _reporter = new(host);
+    private long _inspectionTicks;
 
     public async Task<byte[]> ServeAsync(ReadOnlyMemory<byte> json)
     {
@@ -139,16 +140,20 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         }
 
         var data = host.Catalogue.DirectoryOf(call.Space);
-        await _inspecting.WaitAsync(stop);
+        var patience = Formation.Patience(await SpaceFiles.MeasureAsync(data, stop));
+        var reading = OwnThread.Run(() =>
+        {
+            lock (_inspecting) return SpaceFiles.Inspect(data, call.View);
+        });
+        // It may have to wait for the others, each of which has its own time.
+        var queued = TimeSpan.FromTicks(Interlocked.Add(ref _inspectionTicks, patience.Ticks));
         try
         {
-            var patience = Formation.Patience(SpaceFiles.SizeOf(data));
-            var reading = OwnThread.Run(() => SpaceFiles.Inspect(data, call.View));
-            return new NodeResponse { Remains = await reading.WaitAsync(patience, stop) };
+            return new NodeResponse { Remains = await reading.WaitAsync(queued, stop) };
         }
         finally
         {
-            _inspecting.Release();
+            Interlocked.Add(ref _inspectionTicks, -patience.Ticks);
         }
     }
 }

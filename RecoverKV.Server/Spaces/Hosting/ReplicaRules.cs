@@ -20,7 +20,7 @@ internal static class ReplicaRules
     /// <summary>Whether the replica's files are to be deleted.</summary>
     public static async Task<bool> IsUnwantedAsync(this IPoolNode host, SpaceRecord space, CancellationToken stop)
     {
-        if (space.Phase == SpacePhase.Deleted) return true;
+        if (space.Phase == SpacePhase.Deleted) return space.Kept is null;
         if (space.RunsOn(host.Self)) return false;
         var responses = await Task.WhenAll(
             space.Nodes.Select(node => host.CallAsync(node, new NodeCall.ListNodes(space.Id), stop)));

@@ -36,6 +36,10 @@ internal static class SpaceFiles
         .SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", SearchOption.AllDirectories))
         .Sum(file => file.Exists ? file.Length : 0);
 
+    /// <summary>The same for a caller that must not wait for a hung disk.</summary>
+    public static Task<long> MeasureAsync(string data, CancellationToken stop) =>
+        OwnThread.Run(() => SizeOf(data), stop).WaitAsync(Formation.Patience(0), stop);
+
     public static void Delete(string data)
     {
         var scratch = ScratchOf(data);
@@ -59,7 +63,7 @@ internal static class SpaceFiles
     }
 
     /// <summary>Makes the received backup the data of a new cluster, with this node as its only member.</summary>
-    public static void Restore(string data, NodeSettings settings, long bump, IEnumerable<PoolMember> pool)
+    public static void Restore(string data, NodeSettings settings, NodeCall.Prepare call, IEnumerable<PoolMember> pool)
     {
         if (Directory.Exists(data)) return;
         var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
@@ -70,7 +74,8 @@ internal static class SpaceFiles
             if (info.FrameSize > settings.FrameSize)
                 throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
             CheckReadable(path, pool);
-            Backup.Restore(path, info, scratch, [$"{settings.Self}"], bump);
+            if (call.Memory is { } memory) CheckSize(path, memory);
+            Backup.Restore(path, info, scratch, [$"{settings.Self}"], call.Bump);
         }
         catch (BadBackupException e)
         {
@@ -86,6 +91,18 @@ internal static class SpaceFiles
         File.Delete(extracted);
         if (SnapshotFile.Read(path, static (_, _) => { }, snapshot => snapshot.TryExtractBackup(extracted)))
             File.Move(extracted, path, overwrite: true);
+    }
+
+    // A replica cannot refuse the data that it starts with. The estimate is a lower bound.
+    private static void CheckSize(string path, long memory)
+    {
+        const int LeastPerKey = 48;
+        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+        var bytes = CheckpointRows.Keys(backup, null).Sum(row => (long)row.Key.Length + row.Value.Length + LeastPerKey);
+        if (bytes > memory)
+            throw new SpaceException(
+                SpaceError.NoCapacity,
+                $"the data needs {(bytes >> 20) + 1} MiB of memory, but one of its nodes has {memory >> 20} MiB left");
     }
 
     private static void CheckReadable(string path, IEnumerable<PoolMember> pool)

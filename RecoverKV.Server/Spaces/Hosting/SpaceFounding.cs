@@ -22,7 +22,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         if (Space.Phase == SpacePhase.Open) return null;
         var data = host.Catalogue.DirectoryOf(Space);
         var source = call.Source is null ? data : host.Catalogue.DirectoryOf(call.Source.Space);
-        var bytes = Space.Phase == SpacePhase.Restoring ? SpaceFiles.SizeOf(source) : 0;
+        var bytes = Space.Phase == SpacePhase.Restoring ? await SpaceFiles.MeasureAsync(source, stop) : 0;
         if (Space.Phase == SpacePhase.Restoring)
             await OwnThread.Run(() => Restore(source, data)).WaitAsync(Formation.Patience(bytes), stop);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -40,7 +40,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
 
     private void Restore(string source, string data)
     {
-        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call.Bump, host.Root.Gossip);
+        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call, host.Root.Gossip);
         else SpaceFiles.RescueFrom(source, call.Source.View, data, host.Settings, call.Bump);
     }
 

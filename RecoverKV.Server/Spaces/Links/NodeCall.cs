@@ -64,6 +64,9 @@ internal abstract record NodeCall
     public sealed record Prepare(
         Guid Space, long Bump, string? Administrator, byte[]? Hash, bool NeedsAuth, string? Creator) : NodeCall
     {
+        /// <summary>For a restore, the memory that all its nodes really have, if that is less than its quota.</summary>
+        public long? Memory { get; init; }
+
         /// <summary>For a rescue, the replica that takes the place of a backup.</summary>
         public Inspect? Source { get; init; }
     }

@@ -242,6 +242,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private string Advice => _placement.AtLimit is [_, ..] nodes
         ? $"recoverkv.max-replicas is reached on {string.Join(", ", nodes)}; see `recoverkv pool list`"
+        : _placement.Short.Count > 0 ? $"the memory or disk of {string.Join(", ", _placement.Short)} is really in use"
         : "see `recoverkv pool list`";
 
     private List<string> Resize(SpaceRecord space, int count)
@@ -342,5 +343,5 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         SpaceError.NoCapacity,
         $"no other node can take a replica of {space.Name}, which needs {Needs(space)}; add a node to the pool"
         + Fitting(_placement.LargestQuota(1, space.Target))
-        + (_placement.AtLimit.Length > 0 ? $"; {Advice}" : ""));
+        + (_placement.AtLimit.Length + _placement.Short.Count > 0 ? $"; {Advice}" : ""));
 }

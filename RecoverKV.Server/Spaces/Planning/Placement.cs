@@ -7,6 +7,9 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// its own choices, so one instance makes one plan. Deterministic, and not thread-safe.</summary>
 internal sealed class Placement
 {
+    // Data is in the checkpoint and in its write-ahead log, in pages that may be half empty.
+    private const int DiskPerByte = 4;
+
     private readonly Dictionary<string, Node> _nodes;
     private readonly Node[] _candidates;
     private readonly Dictionary<Guid, SpaceRecord> _changed = [];
@@ -40,6 +43,9 @@ internal sealed class Placement
         /// <summary>What it will have once all moves are done.</summary>
         public long Load { get; set; }
 
+        /// <summary>The real size of the replicas that it has yet to load.</summary>
+        public long Incoming { get; set; }
+
         public long FreeDisk { get; set; }
 
         public int FreePlaces { get; set; }
@@ -52,6 +58,9 @@ internal sealed class Placement
 
     /// <summary>Those of them that have reached their limit of replicas.</summary>
     public string[] AtLimit => [.. _candidates.Where(node => node.FreePlaces <= 0).Select(node => node.Name)];
+
+    /// <summary>The nodes that were found to lack real memory or disk space.</summary>
+    public SortedSet<string> Short { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The records that the plan changes.</summary>
     public IEnumerable<SpaceRecord> Changed => _changed.Values;
@@ -68,12 +77,10 @@ internal sealed class Placement
     public bool HasRoom(string node, long? bytes)
     {
         if (bytes is null || _survey.Nodes[node].Report?.Free is not { } free) return false;
-        var coming = _catalogue.Spaces.Values.Select(space => _changed.GetValueOrDefault(space.Id, space))
-            .Where(space => space.Hosts.Contains(node)
-                && !(_survey.ReportsOf(space).GetValueOrDefault(node)?.Epoch > 0))
-            .Sum(space => _survey.BestReportOf(space).UsedBytes + SpaceRecord.Overhead);
-        var needed = coming + bytes.Value + SpaceRecord.Overhead;
-        return _nodes[node].FreePlaces > 0 && free.Memory >= needed && free.Disk >= SpaceDisk.For(needed);
+        var needed = _nodes[node].Incoming + bytes.Value + SpaceRecord.Overhead;
+        if (free.Memory >= needed && free.Disk >= DiskPerByte * needed) return _nodes[node].FreePlaces > 0;
+        Short.Add(node);
+        return false;
     }
 
     /// <summary>The size of a space's data if a move off this node is a repair; otherwise null.</summary>
@@ -98,7 +105,7 @@ internal sealed class Placement
     /// <summary>The largest quota for which so many nodes beside those that stay have room; null if the nodes are too
     /// few for any.</summary>
     public long? LargestQuota(int count, IEnumerable<string> staying) => _candidates
-        .Where(node => node.FreePlaces > 0).Select(node => node.Name).Except(staying)
+        .Where(node => node.FreePlaces > 0).Select(node => node.Name).Except(staying.Concat(Short))
         .Select(node => (long?)LargestQuotaOn(node)).OrderDescending().ElementAtOrDefault(count - 1);
 
     /// <summary>Frees what a space reserves, for its replacement.</summary>
@@ -177,8 +184,10 @@ internal sealed class Placement
     private int Crowding(string node, IEnumerable<string> others) =>
         Crowding(_nodes[node], [.. others.Select(other => _nodes[other].Zone)]);
 
+    // An overbooked node may have less than it lets spaces reserve.
     private bool Fits(SpaceRecord space, string node, (long Memory, long Disk) cost) =>
         FreeOn(node) >= cost.Memory && FreeDiskOn(node) >= cost.Disk && _nodes[node].FreePlaces > 0
+        && (_survey.Nodes[node].Report?.Free is null || HasRoom(node, _survey.BestReportOf(space).UsedBytes))
         || space.Hosts.Contains(node);
 
     private void Count(SpaceRecord space, int sign)
@@ -189,6 +198,8 @@ internal sealed class Placement
             _nodes[node].Reserved += sign * memory;
             _nodes[node].FreeDisk -= sign * disk;
             _nodes[node].FreePlaces -= sign;
+            if (_survey.Nodes[node].Report?.Free is not null && !_survey.HasData(space, node))
+                _nodes[node].Incoming += sign * (_survey.BestReportOf(space).UsedBytes + SpaceRecord.Overhead);
         }
 
         foreach (var node in space.Target) _nodes[node].Load += sign * space.Cost;

@@ -3,8 +3,11 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>Bytes of memory for keys and values, and of disk.</summary>
-internal sealed record Headroom(long Memory, long Disk);
+/// <summary>What a node has left, in bytes.</summary>
+/// <param name="Memory">For keys and values.</param>
+/// <param name="Disk">Including kept data.</param>
+/// <param name="Surplus">What it can write before kept data gives way; negative if it keeps none.</param>
+internal sealed record Headroom(long Memory, long Disk, long Surplus = 0);
 
 /// <summary>What a node says about itself.</summary>
 /// <param name="Version">That of its catalogue.</param>
@@ -108,6 +111,9 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
     /// <summary>Whether a space is open, and has no sequencer.</summary>
     public bool LacksLeader(string? name) =>
         catalogue.Spaces.GetValueOrDefault(name ?? "") is { Phase: SpacePhase.Open } space && LeaderOf(space) is null;
+
+    public bool HasData(SpaceRecord space, string node) =>
+        _replicas[space.Id].Any(replica => replica.Node == node && replica.Report.Epoch > 0);
 
     public bool Responds(string node) => Nodes.GetValueOrDefault(node)?.Report is not null;
 

@@ -33,7 +33,10 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
             Replaces = (displaced ?? source).Space.Id,
             ReplacedFigures = displaced?.Info.Figures,
         };
-        return new Revival(space, source, displaced);
+        var revival = new Revival(space, source, displaced);
+        // An undo that cannot succeed must not stop the live space.
+        if (source.IsKept) revival.Forecast(survey, command);
+        return revival;
     }
 
     /// <summary>What is added to the revision and the uid of the data. An undo continues above the stores that have had
@@ -49,6 +52,38 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         var margin = given > 0 || !isLossy && between.Count == 0 ? given : DefaultBump;
         return margin
             + (between.Count == 0 ? 0 : data.Behind([space.ReplacedFigures, .. between.Select(one => one.Figures)]));
+    }
+
+    /// <summary>Why writes may be missing; null if none can be.</summary>
+    /// <exception cref="SpaceException">The command does not accept that.</exception>
+    public static string? LossOf(PoolCommand command, PoolSurvey survey, SpaceRecord old, int intact, int members)
+    {
+        if (2 * intact > members) return null;
+        var loss = $"only {intact} of the {members} replicas of {old.Name} are present and intact, so its last writes "
+            + "may be missing";
+        var advice = command switch
+        {
+            { Action: PoolAction.Adopt } => "add its nodes, or use `recoverkv space rescue`",
+            { Action: PoolAction.Undo, IsForced: false } when !old.Nodes.All(survey.Responds) =>
+                "start its nodes, or add --force",
+            _ => null,
+        };
+        return advice is null ? loss : throw new SpaceException(SpaceError.Unavailable, $"{loss}; {advice}");
+    }
+
+    public static SpaceException NoData(PoolCommand command) => new(
+        SpaceError.Unavailable,
+        $"no running node has data of {command.Space}; start one that has, or restore it from a backup");
+
+    /// <summary><see cref="LossOf"/> as far as the survey shows it. The files may still be damaged.</summary>
+    public string? Forecast(PoolSurvey survey, PoolCommand command)
+    {
+        var old = Source.Space;
+        var present = Source.Stopped?.Holders.Length ?? old.Hosts.Count(node => survey.HasData(old, node));
+        if (present == 0 && !Source.IsLive) throw NoData(command);
+        // An orphan's record may be older than its view, so this refuses no adoption.
+        var asked = Source.IsKept ? command : command with { Action = PoolAction.Rescue };
+        return LossOf(asked, survey, old, present, old.Nodes.Length);
     }
 
     // An undo takes the name only from what has replaced its store, and never from a space that has reused the name.

@@ -48,6 +48,17 @@ public sealed class ReservationsSpec
         Assert.Throws<SpaceException>(() => Edit(survey, PoolAction.BeginReplace, "a", 65 * MiB));
     }
 
+    [Fact]
+    public void An_overbooked_node_gets_no_data_for_which_it_lacks_the_memory()
+    {
+        var drain = new PoolCommand(PoolAction.Drain, Guid.NewGuid()) { Node = "n1" };
+
+        Assert.Equal(2, new CatalogueEditor(Survey(Plenty, Plenty, 20 * MiB), drain).Edit().Count);
+        Assert.Contains(
+            "of n4 is really in use",
+            Assert.Throws<SpaceException>(new CatalogueEditor(Survey(Plenty, Plenty, 9 * MiB), drain).Edit).Message);
+    }
+
     private static SpaceRecord Edit(PoolSurvey survey, PoolAction action, string name, long? quota)
     {
         var command = new PoolCommand(action, Guid.NewGuid(), name) { Options = new() { QuotaBytes = quota } };

@@ -1,10 +1,8 @@
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Spaces;
-using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
-using RecoverKV.Server.Archive.Restoring;
 
-namespace RecoverKV.Host.Commands.Data;
+namespace RecoverKV.Server.Archive.Restoring;
 
 /// <summary>How a restore changes the revision and the uid.</summary>
 /// <param name="Given">The value of <c>--bump-revision</c>; 0 if it is absent.</param>
@@ -16,7 +14,7 @@ internal readonly record struct RevisionBump(long Given, bool Keeps)
     /// <summary>How far all stores in an archive have got that have the name of the source or of the target. Clients
     /// may have seen the revisions of any of them.</summary>
     public static async Task<List<StoreFigures>> ReachedAsync(
-        ClusterArchive source, string target, StepProgress progress, CancellationToken cancellation)
+        ClusterArchive source, string target, Action<string> report, CancellationToken cancellation)
     {
         List<Generation> all = [];
         foreach (var name in new[] { source.Space, target }.Distinct())
@@ -28,7 +26,7 @@ internal readonly record struct RevisionBump(long Given, bool Keeps)
             catch (ArchiveException e) when (name != source.Space)
             {
                 // A tenant's credentials may reach only its own part.
-                progress.Report($"warning: the revisions and fencing tokens of {name} may repeat: {e.Message}");
+                report($"warning: the revisions and fencing tokens of {name} may repeat: {e.Message}");
             }
         }
 
