@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Measures key spaces on three nodes, on loopback. It needs Linux.
 
-Usage: specs/space-figures.py RECOVERKV many|kill|restore|etcd|flood|default [RECOVERKV_WITHOUT_SPACES]"""
+Usage: specs/space-figures.py RECOVERKV many|kill|restore|etcd|flood
+       specs/space-figures.py RECOVERKV dense [SPACES]
+       specs/space-figures.py RECOVERKV default RECOVERKV_WITHOUT_SPACES"""
 import concurrent.futures
 import http.client
 import json
@@ -12,6 +14,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 PROGRAM, PORT, SPACES, KEYS = sys.argv[1], 19300, 100, 1_000_000
@@ -49,7 +52,7 @@ def pool(port=PORT, program=PROGRAM, settings=""):
 
 def put(space, port=PORT + 5):
     """Writes through etcd's API, and tries again until that succeeds."""
-    end = time.monotonic() + 60
+    end = time.monotonic() + 180
     while time.monotonic() < end:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
         try:
@@ -114,6 +117,50 @@ def many(with_idle=True):
     fail_over(nodes, 2, spaces)
     if with_idle:
         idle("with a dead node", nodes[:2])
+
+
+def put_all(label, spaces):
+    begun = time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor(32) as threads:
+        list(threads.map(put, spaces))
+    print(f"{label}: {len(spaces)} have taken a write after {time.monotonic() - begun:.1f} s", flush=True)
+
+
+def kill_under_load(nodes, spaces):
+    """One space in 20 gets up to five writes a second."""
+    def load(space):
+        while not done.wait(0.2):
+            put(space)
+
+    done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(len(spaces)) as threads:
+        loads = threads.map(load, spaces[::20])
+        try:
+            time.sleep(5)
+            nodes[2].kill()
+            put_all("kill -9", spaces)
+        finally:
+            done.set()
+        list(loads)
+
+
+def dense():
+    spaces = [f"s{i:04}" for i in range(int(sys.argv[3]) if sys.argv[3:] else 1000)]
+    # The limit has to cover 4 MiB for each replica, which cannot be overbooked.
+    settings = f"max-replicas = {len(spaces)}, memory-limit = 12GiB, overbook {{ memory = 100, disk = 100 }}"
+    nodes, begun = pool(settings=settings), time.monotonic()
+    create(spaces[0])
+    with concurrent.futures.ThreadPoolExecutor(8) as threads:
+        list(threads.map(create, spaces[1:]))
+    print(f"created in {time.monotonic() - begun:.0f} s", run("pool", "list"), sep="\n", flush=True)
+    idle(f"{len(spaces)} spaces", nodes)
+    kill_under_load(nodes, spaces)
+    for process in nodes:
+        process.kill()
+        process.wait()
+    for i in range(3):
+        node(i, settings=settings)
+    put_all("cold start", spaces)
 
 
 def lose(nodes):
@@ -211,7 +258,7 @@ def default():
 
 try:
     {"many": many, "kill": lambda: many(with_idle=False), "restore": restore,
-     "etcd": etcd, "flood": flood, "default": default}[sys.argv[2]]()
+     "dense": dense, "etcd": etcd, "flood": flood, "default": default}[sys.argv[2]]()
 except Exception:
     print((work / "log").read_text()[-4000:], file=sys.stderr)
     raise
