@@ -16,6 +16,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
@@ -108,6 +109,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
     /// <summary>What its connections use.</summary>
     internal ListenerContext Network { get; }
+
+    /// <inheritdoc cref="ISpaceHost.Volume"/>
+    internal ISharedVolume? Volume => NodeHost.Of(System).Space.Volume;
 
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }

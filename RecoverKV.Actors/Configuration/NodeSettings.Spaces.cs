@@ -28,7 +28,9 @@ public sealed partial record NodeSettings
     {
         var (memory, isJoining) = (Memory.ForQuota(quota), founders.Count == 0);
         var members = isJoining ? [Self] : founders;
-        var history = Math.Min(Protocol.HistoryBytes, quota / 4);
+        // A space fills its history and its log without growing, so these follow the memory that backs its quota.
+        var backed = (long)(quota / Pool.MemoryFactor);
+        var history = Math.Min(Protocol.HistoryBytes, Math.Max(backed / 4, 1024 * 1024));
         return this with
         {
             Space = new SpaceIdentity(name, id, this),
@@ -54,7 +56,7 @@ public sealed partial record NodeSettings
                 HistoryBytes = history,
                 HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),
                 LogBytesKept = Math.Min(Protocol.LogBytesKept, quota),
-                LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, memory.Log),
+                LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, Memory.ForQuota(backed).Log),
                 WaitingBytes = Math.Min(Protocol.WaitingBytes, memory.WaitingWrites),
                 WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
                 CatchUpBytes = memory.CatchUp,

@@ -31,6 +31,12 @@ internal sealed record PoolSettings
     /// <summary>The most replicas of key spaces that are placed on the node.</summary>
     public int MaxReplicas { get; init; }
 
+    /// <summary>How many times its memory the node lets key spaces reserve.</summary>
+    public double MemoryFactor { get; init; } = 1;
+
+    /// <summary>The same for its disk.</summary>
+    public double DiskFactor { get; init; } = 1;
+
     /// <summary>How long the data of a deleted or replaced key space is kept; null if it is erased at once.</summary>
     public TimeSpan? KeepDeleted { get; init; }
 
@@ -51,6 +57,8 @@ internal sealed record PoolSettings
             Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
             Zone = ReadZone(read),
             MaxReplicas = read.Int("max-replicas", 0, 100_000),
+            MemoryFactor = read.Number("overbook.memory", 1, 100),
+            DiskFactor = read.Number("overbook.disk", 1, 100),
             Discovery = DiscoverySettings.Read(read, self, config),
             AutoReplaceAfter = DurationOrOff(read, "auto-replace-after"),
             KeepDeleted = DurationOrOff(read, "keep-deleted"),

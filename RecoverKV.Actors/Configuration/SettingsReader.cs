@@ -128,6 +128,15 @@ internal sealed class SettingsReader
             : throw InvalidSettingsException.Expected(Full(path), Quote(text), $"an integer from {least} to {most}");
     }
 
+    public double Number(string path, int least, int most)
+    {
+        var text = Text(path);
+        return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+            && number >= least && number <= most
+            ? number
+            : throw InvalidSettingsException.Expected(Full(path), Quote(text), $"a number from {least} to {most}");
+    }
+
     public long Size(string path, long least, long most)
     {
         var text = Text(path);

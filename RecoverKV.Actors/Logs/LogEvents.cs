@@ -63,6 +63,9 @@ internal static class LogEvents
     public static readonly LogEventType SpaceDataDeleted = new(2402, nameof(SpaceDataDeleted), Information);
     public static readonly LogEventType CatalogueFailed = new(2403, nameof(CatalogueFailed), Warning);
     public static readonly LogEventType CatalogueQuarantined = new(2404, nameof(CatalogueQuarantined), Warning);
+    public static readonly LogEventType NodeNearlyFull = new(2405, nameof(NodeNearlyFull), Warning);
+    public static readonly LogEventType NodeHasCapacity = new(2406, nameof(NodeHasCapacity), Warning);
+    public static readonly LogEventType KeptDataEvicted = new(2407, nameof(KeptDataEvicted), Warning);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

@@ -359,7 +359,8 @@ public sealed partial class ReplicaCore
     }
 
     /// <summary>Changes the memory quota, from the next tick on. It decides only which writes are admitted.</summary>
-    internal void SetMemoryQuota(long bytes) => State.Keys.Keys.Quota = _parts.Quota.Memory = bytes;
+    internal void SetMemoryQuota(long bytes, long? allowed = null) =>
+        (State.Keys.Keys.Quota, _parts.Quota.Memory, _parts.Quota.Allowed) = (allowed ?? bytes, bytes, allowed);
 
     /// <summary>The journal waits for a disk that accepts no writes, or no longer does. No event is lost, but meanwhile
     /// this replica votes for nobody and its node accepts no new writes.</summary>

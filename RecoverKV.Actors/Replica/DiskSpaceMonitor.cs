@@ -18,6 +18,9 @@ internal sealed class DiskSpaceMonitor(
     // A key space can write its whole share within an interval, so it also checks after each such part of it.
     private const int ChecksPerShare = 64;
 
+    // An overbooked volume fills up before the shares do.
+    private const long ChecksPerSpare = 16, MinSpare = 8 * 1024 * 1024;
+
     private static readonly TimeSpan ShortInterval = TimeSpan.FromSeconds(0.25);
 
     // Each check takes a thread, so the many key spaces of a node check less often than the keeper of the reserve.
@@ -82,6 +85,8 @@ internal sealed class DiskSpaceMonitor(
         if (seen.Full is null && _full is not null)
             log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
         (_full, Size, core.IsLimitedByShare) = (seen.Full, seen.Size, room.IsLimitedByShare);
+        if (room.Spare is { } spare)
+            _dueAtBytes = Math.Min(_dueAtBytes, core.State.AppliedBytes + Math.Max(spare, MinSpare) / ChecksPerSpare);
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }
 }

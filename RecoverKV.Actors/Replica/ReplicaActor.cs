@@ -183,7 +183,11 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
             restored?.Keys ?? 0);
         var quota = _settings.Quota;
-        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { KeepsReserve = _settings.Space is null };
+        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers)
+        {
+            KeepsReserve = _settings.Space is null,
+            Shared = _host.Space.Volume,
+        };
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
         _ticks = new ReplicaTicks(_core, Timers, Now, isOfSpace: _settings.Space is not null);
@@ -251,7 +255,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Tick(TimeSpan now)
     {
-        if (_host.Space.MemoryQuota is { } quota) _core.SetMemoryQuota(quota);
+        if (_host.Space.ClaimMemory(_core.State.Bytes, _owner.Progress.HasServed) is var (quota, allowed))
+            _core.SetMemoryQuota(quota, allowed);
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
         _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
         _archive?.Tick(now);

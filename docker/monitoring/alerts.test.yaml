@@ -490,3 +490,24 @@ tests:
           - { labels: '{alertname="RecoverKVSpaceUnavailable", space="dead"}', value: 10 }
           - { labels: '{alertname="RecoverKVSpaceDegraded", space="short"}', value: 10 }
           - { labels: '{alertname="RecoverKVSpaceOrphaned", space="lost"}', value: 10 }
+
+  - name: the real use of a node raises an alert, which ends when the use falls
+    interval: 1m
+    input_series:
+      - series: recoverkv_node_memory_used_bytes{job="recoverkv", instance="a"}
+        values: 81x7 79x3
+      - series: recoverkv_node_memory_limit_bytes{job="recoverkv", instance="a"}
+        values: 100x11
+      - series: recoverkv_node_disk_used_bytes{job="recoverkv", instance="b"}
+        values: 81x7 79x3
+      - series: recoverkv_node_disk_limit_bytes{job="recoverkv", instance="b"}
+        values: 100x11
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~".*Short"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeMemoryShort", instance="a"}', value: 1 }
+          - { labels: '{alertname="RecoverKVNodeDiskShort", instance="b"}', value: 1 }
+      - expr: ALERTS{alertname=~".*Short"}
+        eval_time: 10m
+        exp_samples: []

@@ -285,3 +285,21 @@ groups:
           summary: The key space {{ $labels.space }} of {{ $labels.job }} has no restorable point in the last minute.
           action: Read the cause in `recoverkv status --space NAME`.
           runbook: docs/operate/backup.md#watch-the-archive
+
+      - alert: RecoverKVNodeMemoryShort
+        expr: recoverkv_node_memory_used_bytes / recoverkv_node_memory_limit_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The key spaces on {{ $labels.instance }} use over 80% of the memory that it has for them.
+          action: Delete data, or move a space to another node.
+          runbook: docs/operate/capacity.md#overbooking
+
+      - alert: RecoverKVNodeDiskShort
+        expr: recoverkv_node_disk_used_bytes / recoverkv_node_disk_limit_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The key spaces on {{ $labels.instance }} use over 80% of the disk that it has for them.
+          action: Delete data, or move a space to another node.
+          runbook: docs/operate/capacity.md#overbooking

@@ -19,6 +19,9 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>The memory quota, which the host may change.</summary>
     public long Memory { get; set; } = context.Options.MemoryQuota;
 
+    /// <summary>As much of it as the node has memory for; null unless key spaces share that.</summary>
+    public long? Allowed { get; set; }
+
     /// <summary>Whether the disk has no space, or too little for a recent write. Checkpoints and compaction then free
     /// what they can.</summary>
     public bool IsDiskFull => _diskFull is not null || context.Now < _tooTightUntil;
@@ -30,7 +33,7 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>The space now.</summary>
     public SpaceReport Report => new(
         context.Self.Node, machine.Usage, Memory, _maxCheckpoint, _diskFull,
-        MayFreeDisk, context.Options.HistoryBesideQuota);
+        MayFreeDisk, context.Options.HistoryBesideQuota, Allowed);
 
     private bool MayFreeDisk => IsLimitedByShare
         ? IsDiskFull || _recentWrites.MayFreeSpace(context.Now, ShareFreedWithin)

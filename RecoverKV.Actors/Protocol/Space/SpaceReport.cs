@@ -29,13 +29,16 @@ internal readonly record struct MemberShortage(NodeId Node, Lack Lacks);
 /// <param name="DiskFull">Why its disk has no space; null if it has.</param>
 /// <param name="MayFreeDisk">Whether the next checkpoint may free the space of recent writes.</param>
 /// <param name="HistoryBesideQuota">The key history that does not count toward the quota.</param>
+/// <param name="Allowed">See <see cref="Quota.Allowed"/>.</param>
 internal readonly record struct SpaceReport(
     NodeId Node, StateUsage Usage, long MemoryQuota, long MaxCheckpoint, string? DiskFull, bool MayFreeDisk,
-    long HistoryBesideQuota = long.MaxValue)
+    long HistoryBesideQuota = long.MaxValue, long? Allowed = null)
 {
+    private long MaxMemory => Allowed ?? MemoryQuota;
+
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
-        (Usage.Memory >= MemoryQuota ? Lack.Memory : Lack.None)
+        (Usage.Memory >= MaxMemory ? Lack.Memory : Lack.None)
         | (DiskFull is not null || Usage.Checkpoint >= MaxCheckpoint ? Lack.Disk : Lack.None);
 
     /// <summary>The response to a write that does not fit; null if it fits. It is Busy, which clients retry, if the
@@ -48,7 +51,7 @@ internal readonly record struct SpaceReport(
     {
         if (Shortage(reserved + space, others) is null)
         {
-            return Usage.History - HistoryBesideQuota > MemoryQuota - Usage.Memory - reserved - space
+            return Usage.History - HistoryBesideQuota > MaxMemory - Usage.Memory - reserved - space
                 ? (WriteStatus.Busy, "waiting for the key history to be compacted")
                 : null;
         }
@@ -66,7 +69,7 @@ internal readonly record struct SpaceReport(
     /// <summary>For the status of the sequencer's node: why the cluster is full or nearly so; null if it is
     /// not.</summary>
     public string? DescribeCluster(MemberShortage[] others) =>
-        Shortage(Math.Max(1, MemoryQuota / 64), MaxCheckpoint / 64, others) switch
+        Shortage(Math.Max(1, MaxMemory / 64), MaxCheckpoint / 64, others) switch
         {
             null => null,
             (Lack.Disk, var reason) when MayFreeDisk => $"writes wait for a checkpoint to free space, because {reason}",
@@ -84,7 +87,7 @@ internal readonly record struct SpaceReport(
 
     private (Lack Lack, string Reason)? Shortage(long inMemory, long inCheckpoint, MemberShortage[] others)
     {
-        if (Usage.Memory + inMemory > MemoryQuota) return (Lack.Memory, NoMemory(Node));
+        if (Usage.Memory + inMemory > MaxMemory) return (Lack.Memory, NoMemory(Node));
         // R13: after a large deletion, the next write frees more disk space than it takes, and nothing else would.
         var freesDisk = Usage.FreedByNextWrite > PageUse.MaxTimes * inMemory;
         if (!freesDisk && DiskFull is not null) return (Lack.Disk, $"the disk of {Node} is full: {DiskFull}");
@@ -99,5 +102,8 @@ internal readonly record struct SpaceReport(
         return null;
     }
 
-    private static string NoMemory(NodeId node) => $"the memory quota of {node} is used up (recoverkv.quota.memory)";
+    // The replicas of a key space have one quota, so a follower that is full before the sequencer lacks real memory.
+    private string NoMemory(NodeId node) => (node == Node ? Allowed < MemoryQuota : Allowed is not null)
+        ? $"{node} is short of memory for its key spaces, so this one cannot grow (recoverkv.memory-limit)"
+        : $"the memory quota of {node} is used up (recoverkv.quota.memory)";
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
@@ -26,6 +27,12 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// <summary>False for a key space, which shares the reserve file of its node.</summary>
     public bool KeepsReserve { get; init; } = true;
 
+    /// <summary>Null on a node that cannot have key spaces.</summary>
+    public ISharedVolume? Shared { get; init; }
+
+    /// <summary>The <see cref="VolumeShare.Spare"/> of the last check, if the volume is shared.</summary>
+    public long? Spare { get; private set; }
+
     /// <summary>Whether this is a key space whose volume had space at the last check.</summary>
     public bool IsLimitedByShare { get; private set; }
 
@@ -42,6 +49,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     public static long ShareOf(string directory, long? quota) =>
         Math.Min(quota ?? long.MaxValue, new DriveInfo(directory).TotalSize) / 8;
 
+    /// <summary>What stays free of a volume or quota of this size.</summary>
+    public static long ReserveOf(long size) => Math.Clamp(size / 64, MinReserve, MaxReserve);
+
     /// <summary>Checks the space. Returns a short reason if it is insufficient, otherwise null.</summary>
     /// <param name="most">The estimated maximum size of the checkpoint file.</param>
     /// <param name="share">For a key space, its present share of the disk, in place of the quota. Quarantined files do
@@ -50,22 +60,25 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     public string? Look(long most, long? share = null)
     {
         var (volume, limit) = (new DriveInfo(directory), share ?? quota ?? long.MaxValue);
-        var reserve = Math.Clamp(Math.Min(limit, volume.TotalSize) / 64, MinReserve, MaxReserve);
-        var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
+        var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
         var (used, file, log, quarantined) = Used();
         // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
-        var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);
+        var forCheckpoint = Math.Max(0, most - log) + Math.Max(0, most - file);
+        var shared = Shared?.Claim(used, forCheckpoint);
+        var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
+        var needed = reserve + forCheckpoint;
         // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
         if (_full is not null) needed += reserve;
         var (left, name) = share is null
             ? (limit - used, "recoverkv.quota.disk")
             : (limit - used + quarantined, "the key space's share");
         // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
-        var available = Math.Min(left, free / _sharers) - needed;
+        var available = Math.Min(left, (free + (shared?.Kept ?? 0)) / _sharers) - needed;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
-        IsLimitedByShare = share is not null && free >= _sharers * needed;
+        var floor = Math.Max(_sharers * needed, shared?.Floor ?? 0);
+        (IsLimitedByShare, Spare) = (share is not null && free >= floor, shared?.Spare);
         var full = left < needed ? Words(left, name, needed)
-            : free < _sharers * needed ? Words(free, "the volume", _sharers * needed)
+            : free < floor ? Words(free, "the volume", floor)
             : null;
         if (KeepsReserve && free > 2 * ForCatalogue) KeepForCatalogue();
         return _full = full;

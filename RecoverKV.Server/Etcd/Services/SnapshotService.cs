@@ -135,7 +135,9 @@ internal sealed class SnapshotService(Backend backend)
         var checkpoint = new FileInfo(Path.Combine(settings.Data, CheckpointFile.Name)).Length;
         // The copies must leave space for the node's next checkpoint. etcd's format takes up to twice the space.
         Require(2 * checkpoint, (settings.Quota.Disk ?? long.MaxValue) - used);
-        Require((settings.Etcd.HasEtcdSnapshots ? 4 : 2) * checkpoint, new DriveInfo(settings.Data).AvailableFreeSpace);
+        var copies = (settings.Etcd.HasEtcdSnapshots ? 4 : 2) * checkpoint;
+        backend.MakeRoom(copies);
+        Require(copies, new DriveInfo(settings.Data).AvailableFreeSpace);
         return CheckpointFile.Open(_path);
 
         static void Require(long needed, long left)

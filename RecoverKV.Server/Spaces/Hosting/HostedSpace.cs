@@ -4,6 +4,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Archive.Uploading;
@@ -20,12 +21,17 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly SpaceHost _host;
     private readonly NodeLogger _log;
+    private readonly NodeMemory.Account _memory;
+    private readonly NodeDisk.Account _disk;
+    private volatile bool _hasServed;
     private long _closedUntil;
 
     public HostedSpace(SpaceHost host, NodeStore store, NodeLogger log)
     {
         (_host, Store, _log, Stopping) = (host, store, log, _stopping.Token);
         if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
+        _memory = host.Memory.Open(isDefault: Id == Guid.Empty);
+        _disk = host.Disk.Open(() => (_memory.Bytes, _hasServed));
     }
 
     /// <summary>Its id in the catalogue; empty for the default space.</summary>
@@ -51,7 +57,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     public RateLimits Limits => Record is var space ? new RateLimits(space.RateLimit, space.UserRateLimit) : default;
 
     /// <inheritdoc/>
-    public long? MemoryQuota => Record.Quota is > 0 and var quota ? quota : null;
+    public ISharedVolume Volume => _disk;
 
     /// <inheritdoc/>
     public ArchiveFigures? Archive => Archiver?.Figures;
@@ -72,13 +78,25 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <param name="notice">If given, the start waits for a full disk instead of failing.</param>
     /// <param name="stop">Ends that wait.</param>
     /// <exception cref="NodeFailedException">Its data directory cannot be used.</exception>
-    public async Task StartAsync(NodeHost hosting, Action<string>? notice, CancellationToken stop) =>
+    public async Task StartAsync(NodeHost hosting, Action<string>? notice, CancellationToken stop)
+    {
+        if (Id == Guid.Empty) await OwnThread.Run(_host.Sweeper.BeforeStart);
         // Creating an actor system blocks a thread until work on the pool is done, so it must not take a pool thread.
         Store.Attach(await await OwnThread.Run(
             () => RecoverKvNode.StartAsync(
                 Store.Settings, NameResolver.System, notice, stop, _log, Store.Metrics, hosting,
                 _host.Default.Credentials),
             CancellationToken.None));
+    }
+
+    /// <inheritdoc/>
+    public (long Quota, long? Allowed)? ClaimMemory(long bytes, bool hasServed)
+    {
+        var quota = Record.Quota is > 0 and var recorded ? recorded : Store.Settings.Quota.Memory;
+        var limits = _memory.Update(bytes, quota, hasServed);
+        _hasServed = hasServed;
+        return limits;
+    }
 
     /// <inheritdoc/>
     public bool TrySend(PeerEnvelope envelope)
@@ -156,6 +174,8 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         await _stopping.CancelAsync();
         if (Archiver is not null) await Archiver.DisposeAsync();
         if (Store.Current is { } node) await node.DisposeAsync();
+        _memory.Close();
+        _disk.Close();
         await Store.DisposeAsync();
         _stopping.Dispose();
     }

@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -26,19 +25,16 @@ internal sealed class NodeReporter(SpaceHost host)
             (settings.Http.Enabled, settings.Http.Port), (settings.Grpc.Enabled, settings.Grpc.Port),
             (settings.ActorApi.Enabled, settings.ActorApi.Port),
         ];
+        var capacity = host.Memory.Capacity(_defaultBytes, host.Placed.Count());
         var report = new NodeReport(
-            version, settings.Pool.Zone, host.CapacityBeside(_defaultBytes), settings.Etcd.SpacePortOffset,
+            version, settings.Pool.Zone, capacity, settings.Etcd.SpacePortOffset,
             [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
         {
             Default = first,
             IsForeign = !follows,
             MaxReplicas = settings.Pool.MaxReplicas,
-            Free = new Headroom(
-                host.CapacityBeside(_defaultBytes) - replicas.Sum(r => r.UsedBytes + SpaceRecord.Overhead),
-                new DriveInfo(settings.Data).AvailableFreeSpace),
-            DiskCapacity = SpaceDisk.CapacityOf(
-                settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,
-                replicas.Sum(r => r.DiskBytes)),
+            DiskCapacity = host.Disk.Capacity(first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
+            Free = new Headroom(host.Memory.Free, host.Disk.Free),
         };
         return await OwnThread.Run(() => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root)));
     }

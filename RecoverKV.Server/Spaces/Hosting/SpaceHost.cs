@@ -16,7 +16,6 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// Thread-safe.</summary>
 internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
 {
-    private const long MinDefaultQuota = 16 * 1024 * 1024;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), Interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, (ReplicaRunner Runner, Task Run)> _runners = [];
@@ -33,6 +32,11 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     public SpaceHost(NodeStore node, NodeLogger log)
     {
         (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
+        var stored = new Lazy<LocalCatalogue>(() => ReadStoredCatalogue(node.Settings));
+        Kept = new KeptReplicas(() => Loaded.IsCompleted ? Catalogue : stored.Value, Runs, Time, log.For("spaces"));
+        Memory = new NodeMemory(node.Settings, log.For("spaces"));
+        Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
+        Sweeper = new KeptSweeper(this, log.For("spaces"));
         (DefaultSpace, Root) = (new HostedSpace(this, node, log), new PoolRoot(node));
         _defaultRecord = new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [Self]);
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
@@ -40,7 +44,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
             _calls.ServeAsync));
         Catalogue.Changed += _wakeup.Signal;
-        _running = Task.Run(() => RunAsync(_stop.Token));
+        _running = Task.Run(() => Task.WhenAll(RunAsync(_stop.Token), Sweeper.RunAsync(_stop.Token)));
     }
 
     /// <summary>The space that has the node's port and the catalogue.</summary>
@@ -62,6 +66,17 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     public CatalogueExchange Exchange { get; }
 
     public IPoolRoot Root { get; }
+
+    public NodeMemory Memory { get; }
+
+    public NodeDisk Disk { get; }
+
+    public KeptReplicas Kept { get; }
+
+    public KeptSweeper Sweeper { get; }
+
+    /// <summary>The spaces that reserve a part of this node.</summary>
+    public IEnumerable<SpaceRecord> Placed => Catalogue.Current.Spaces.Values.Where(s => s.Hosts.Contains(Self));
 
     public TimeProvider Time => TimeProvider.System;
 
@@ -107,11 +122,6 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         string[] nodes = [.. catalogue.Nodes.Keys.Except(spares)];
         return new SpaceRecord(Guid.Empty, name, SpacePhase.Open, Settings.Quota.Memory, nodes);
     }
-
-    /// <summary>The memory for key spaces. With an automatic quota, the default space keeps twice what it
-    /// uses.</summary>
-    public long CapacityBeside(long defaultBytes) => Math.Max(0, Settings.Memory.Quota
-        - (Settings.HasAutoQuota ? Math.Max(MinDefaultQuota, 2 * defaultBytes) : Settings.Quota.Memory));
 
     /// <summary>The running replica of a space; null if there is none.</summary>
     public HostedSpace? Find(Guid space) =>
@@ -185,6 +195,15 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         _stop.Dispose();
     }
 
+    // Tells what is kept before the default space has started. It changes no file, and the real load logs any damage.
+    private LocalCatalogue ReadStoredCatalogue(NodeSettings settings)
+    {
+        var files = new CatalogueFiles(Catalogue.Root, static _ => { });
+        var stored = new LocalCatalogue(settings, static _ => { }, files);
+        stored.Load(files.Read()?.Cluster ?? Guid.Empty);
+        return stored;
+    }
+
     private async Task RunAsync(CancellationToken stop)
     {
         // The default space locks the data directory first.
@@ -215,6 +234,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         var ended = _runners.Where(entry => entry.Value.Run.IsCompleted).Select(entry => entry.Key).ToList();
         foreach (var id in ended) _runners.TryRemove(id, out _);
         if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
+        Sweeper.Wakeup.Signal();
         var hasMoved = catalogue.Nodes.Values.Any(node => node.Version > seen);
         foreach (var runner in Runners)
         {
@@ -234,7 +254,6 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         }
 
         if (!Settings.HasAutoQuota || catalogue.Version == 0) return;
-        var reserved = catalogue.Spaces.Values.Where(space => space.Hosts.Contains(Self)).Sum(space => space.Cost);
-        _defaultRecord = _defaultRecord with { Quota = Math.Max(MinDefaultQuota, Settings.Quota.Memory - reserved) };
+        _defaultRecord = _defaultRecord with { Quota = Memory.DefaultQuotaBeside(Placed) };
     }
 }

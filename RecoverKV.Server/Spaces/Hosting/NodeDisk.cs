@@ -1,0 +1,110 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Counts what a node's spaces really need of its volume. The node is short when the next checkpoints of all
+/// would not fit. The spaces that grow are then full, which leaves the rest of the volume to the others. Kept data
+/// gives way well before that. Thread-safe, and the methods block on the disk.</summary>
+internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<LoggedEvent> log)
+{
+    private const long MiB = 1024 * 1024, ToleratedGrowth = MiB;
+
+    private readonly UsageWarning _warning = new("disk", log);
+    private long _used, _forCheckpoints;
+    private int _accounts, _sharers;
+    private volatile bool _isShort;
+
+    /// <summary>The size of the running replicas' files.</summary>
+    public long Used => Volatile.Read(ref _used);
+
+    /// <summary>What they can add before the node is short, as of the last measurement. It includes kept data.</summary>
+    public long Free { get; private set; }
+
+    private int Sharers =>
+        _sharers > 0 ? _sharers : _sharers = DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers);
+
+    /// <summary>What key spaces may reserve. Also updates <see cref="Free"/>.</summary>
+    public long Capacity(long defaultBytes, long othersBytes)
+    {
+        Measure();
+        var real = SpaceDisk.CapacityOf(settings, Sharers, defaultBytes, othersBytes + kept.Bytes / Sharers);
+        return (long)Math.Min(settings.Pool.DiskFactor * real, long.MaxValue / 2);
+    }
+
+    /// <summary>What can be written before kept data has to give way; negative if it has to now.</summary>
+    public long Surplus()
+    {
+        var (free, needed, total) = Measure();
+        // The margin is for what is written between two measurements.
+        return free - needed - Math.Clamp(total / 8, 32 * MiB, 1024 * MiB);
+    }
+
+    /// <inheritdoc cref="ISharedVolume.MakeRoom"/>
+    public void MakeRoom(long bytes)
+    {
+        if (Surplus() < bytes) kept.GiveWay(() => bytes - Surplus());
+    }
+
+    /// <param name="data">The size of the replica's keys and values, and whether it has served.</param>
+    public Account Open(Func<(long Bytes, bool HasServed)> data)
+    {
+        Interlocked.Increment(ref _accounts);
+        return new Account(this, data);
+    }
+
+    private (long Free, long Needed, long Total) Measure()
+    {
+        var volume = new DriveInfo(settings.Data);
+        var (free, total) = (volume.AvailableFreeSpace, volume.TotalSize);
+        // A replica needs up to two reserves by itself. The fourth keeps the state from flapping.
+        var needed = Sharers * (Volatile.Read(ref _forCheckpoints) + (_isShort ? 4 : 3) * DiskQuota.ReserveOf(total));
+        Free = Math.Max(0, free + kept.Bytes - needed) / Sharers;
+        return (free, needed, total);
+    }
+
+    private VolumeShare? Share()
+    {
+        MakeRoom(0);
+        var ((free, needed, _), isShared) = (Measure(), Volatile.Read(ref _accounts) > 1);
+        var isShort = _isShort = isShared && free < needed;
+        _warning.Update(isShared ? Used : 0, Used + Free);
+        return isShared || kept.Bytes > 0
+            ? new VolumeShare(isShort ? needed : 0, kept.Bytes, (free - needed) / Sharers)
+            : null;
+    }
+
+    /// <summary>The part of one replica, which makes one claim at a time, and none after it has stopped.</summary>
+    public sealed class Account(NodeDisk node, Func<(long Bytes, bool HasServed)> data) : ISharedVolume
+    {
+        private readonly Baseline _baseline = new();
+        private long _used, _forCheckpoint;
+
+        /// <inheritdoc/>
+        public VolumeShare? Claim(long used, long forCheckpoint)
+        {
+            Set(used, forCheckpoint);
+            var (share, (bytes, hasServed)) = (node.Share(), data());
+            var growth = bytes - _baseline.Update(bytes, isShort: share?.Floor > 0, hasServed);
+            return share is null || growth > ToleratedGrowth ? share : share with { Floor = 0 };
+        }
+
+        /// <inheritdoc/>
+        public void MakeRoom(long bytes) => node.MakeRoom(bytes);
+
+        public void Close()
+        {
+            Set(0, 0);
+            Interlocked.Decrement(ref node._accounts);
+        }
+
+        private void Set(long used, long forCheckpoint)
+        {
+            Interlocked.Add(ref node._used, used - _used);
+            Interlocked.Add(ref node._forCheckpoints, forCheckpoint - _forCheckpoint);
+            (_used, _forCheckpoint) = (used, forCheckpoint);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Diagnostics;
+using RecoverKV.Client;
+
+namespace RecoverKV.Specs.Spaces;
+
+/// <summary>A node process whose data directory is a file system of 256 MiB, in a mount namespace.</summary>
+internal sealed class SmallVolumeNode : IAsyncDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<RecoverKvClient> _clients = [];
+    private readonly int _port = Ports.Next();
+    private readonly Process _shell;
+
+    public SmallVolumeNode()
+    {
+        Directory.CreateDirectory(_folder.File("data"));
+        File.WriteAllText(_folder.File("node.conf"), $$"""
+            recoverkv {
+              node = node1, members = ["node1@127.0.0.1:{{_port}}"], data = "{{_folder.File("data")}}"
+              memory-limit = 2GiB, overbook.disk = 20
+            }
+            """);
+        // The lines of its input start and kill the node in turn.
+        var script = $"""
+            mount -t tmpfs -o size=256m tmpfs data || exit
+            while read _; do
+              {TestedProgram.InShell} node --config node.conf >> log 2>&1 &
+              read _; kill -9 $!; wait; echo
+            done
+            """;
+        _shell = Process.Start(new ProcessStartInfo("unshare", ["--map-root-user", "--mount", "sh", "-c", script])
+        {
+            WorkingDirectory = _folder.Path,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+    }
+
+    public string Log => File.ReadAllText(_folder.File("log"));
+
+    /// <summary>The names of the spaces that have a directory.</summary>
+    public string Directories => string.Join(
+        ' ', Directory.GetDirectories($"{Data}/spaces").Select(path => Path.GetFileName(path).Split('.')[0]).Order());
+
+    private string Data => $"/proc/{_shell.Id}/root{_folder.File("data")}";
+
+    /// <summary>Returns a client of the default space.</summary>
+    public async Task<RecoverKvClient> StartAsync()
+    {
+        await _shell.StandardInput.WriteLineAsync();
+        return await ConnectAsync(null);
+    }
+
+    public async Task KillAsync()
+    {
+        await _shell.StandardInput.WriteLineAsync();
+        await _shell.StandardOutput.ReadLineAsync();
+    }
+
+    public async Task<RecoverKvClient> CreateAsync(string space, int quotaMiB)
+    {
+        await _clients[0].CreateSpaceAsync(space, new() { QuotaBytes = quotaMiB * TestPool.MiB });
+        return await ConnectAsync(space);
+    }
+
+    /// <summary>Takes the last byte of the volume, including the node's reserve.</summary>
+    public void Fill()
+    {
+        File.Delete($"{Data}/reserve");
+        File.WriteAllBytes($"{Data}/spaces/filler", new byte[new DriveInfo(Data).AvailableFreeSpace]);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var client in _clients) await client.DisposeAsync();
+        _shell.StandardInput.Close();
+        await _shell.WaitForExitAsync();
+        _shell.Dispose();
+        _folder.Dispose();
+    }
+
+    private async Task<RecoverKvClient> ConnectAsync(string? space)
+    {
+        _clients.Add(await RecoverKvClient.ConnectAsync(
+            $"127.0.0.1:{_port}", new() { Space = space, Deadline = Poll.Limit, ConnectTimeout = Poll.Limit }));
+        return _clients[^1];
+    }
+}
