@@ -19,7 +19,6 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024, ForCatalogue = 4 * 1024 * 1024;
 
-    private readonly int _sharers = SharersOf(directory, sharers);
     private readonly string _reserve = Path.Combine(directory, ReserveName);
     private string? _full;
     private long _preallocatedAt = -1;
@@ -41,6 +40,8 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     /// <summary>The directory's size at the last check, and the size at which it would have been full.</summary>
     public (long Used, long Limit) Size { get; private set; }
+
+    private int Sharers => field > 0 ? field : field = Shared?.Sharers ?? SharersOf(directory, sharers);
 
     /// <summary>
     /// The limit for journal data that can later be truncated: an eighth of the quota or the volume, whichever is
@@ -73,9 +74,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
             ? (limit - used, "recoverkv.quota.disk")
             : (limit - used + quarantined, "the key space's share");
         // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
-        var available = Math.Min(left, (free + (shared?.Kept ?? 0)) / _sharers) - needed;
+        var available = Math.Min(left, (free + (shared?.Kept ?? 0)) / Sharers) - needed;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
-        var floor = Math.Max(_sharers * needed, shared?.Floor ?? 0);
+        var floor = Math.Max(Sharers * needed, shared?.Floor ?? 0);
         (IsLimitedByShare, Spare) = (share is not null && free >= floor, shared?.Spare);
         var full = left < needed ? Words(left, name, needed)
             : free < floor ? Words(free, "the volume", floor)

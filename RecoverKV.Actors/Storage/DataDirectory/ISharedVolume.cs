@@ -9,6 +9,9 @@ internal sealed record VolumeShare(long Floor, long Kept, long Spare);
 /// <summary>A node's volume, as one of its replicas sees it. The calls block on the disk.</summary>
 internal interface ISharedVolume
 {
+    /// <summary>The number of nodes that write to it, which the directory of a key space does not tell.</summary>
+    int Sharers { get; }
+
     /// <summary>Reports the size of the replica's files, and what its next checkpoint may add. Kept data gives way to
     /// that. Returns null if the replica has the node to itself.</summary>
     VolumeShare? Claim(long used, long forCheckpoint);

@@ -20,7 +20,7 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     /// <summary>The size of the running replicas' files.</summary>
     public long Used => Volatile.Read(ref _used);
 
-    /// <summary>What they can add before the node is short, as of the last measurement. It includes kept data.</summary>
+    /// <summary>What they can add before the node is short, with kept data, as last measured.</summary>
     public long Free { get; private set; }
 
     private int Sharers =>
@@ -81,6 +81,9 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     {
         private readonly Baseline _baseline = new();
         private long _used, _forCheckpoint;
+
+        /// <inheritdoc/>
+        public int Sharers => node.Sharers;
 
         /// <inheritdoc/>
         public VolumeShare? Claim(long used, long forCheckpoint)
