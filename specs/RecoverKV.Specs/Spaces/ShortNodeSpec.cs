@@ -18,14 +18,16 @@ public sealed class ShortNodeSpec
             2, 0, node => "overbook.memory = 10" + (node == "node2" ? ", memory-limit = 256MiB" : ""));
         var (steady, old) = (await pool.CreateAsync("steady"), await pool.CreateAsync("old"));
         await pool.Admin.CreateSpaceAsync("growing", new() { QuotaBytes = 128 * MiB });
-        var growing = await pool.ConnectAsync("growing");
         await LeadAsync("node1", "node2");
+        var growing = await pool.ConnectAsync("growing", "node1");
         await Task.WhenAll(FillAsync(steady, 4), FillAsync(old, 14));
 
         var refusal = await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(growing, 100));
 
         Assert.Contains("node2 is short of memory", refusal.Message);
         await LeadAsync("node2", "node1");
+        // A write that went to the previous sequencer first would have an unknown outcome.
+        growing = await pool.ConnectAsync("growing", "node2");
         refusal = await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(growing, 1));
         Assert.Contains("node2 is short of memory", refusal.Message);
         await AssertServesAndRecoversAsync(pool.Admin, steady, growing);
