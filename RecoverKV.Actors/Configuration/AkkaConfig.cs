@@ -45,6 +45,8 @@ public static class AkkaConfig
         akka.scheduler.implementation = "RecoverKV.Actors.Timers.SharedScheduler, RecoverKV.Actors"
         # A time slice ends only between two runs of a mailbox.
         akka.actor.recoverkv-strand.throughput = 4
+        # Akka chooses this mailbox anyway, but without its name it merges the whole configuration to size the stash.
+        akka.actor.deployment."/node/replica".mailbox = akka.actor.mailbox.unbounded-deque-based
         """).WithFallback(SpaceDefaults);
 
     private static Config SpaceDefaults => field ??= ConfigurationFactory.ParseString(Serialization)

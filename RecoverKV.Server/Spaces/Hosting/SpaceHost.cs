@@ -241,13 +241,15 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             if (hasMoved || runner.Record.Version > seen || !catalogue.IsCurrent(runner.Record)) runner.Wakeup.Signal();
         }
 
-        foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id)))
+        // All nodes queue their starts in one order, because a replica that waits for its peers takes CPU time.
+        foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id))
+            .OrderBy(s => s.Name, StringComparer.Ordinal))
         {
             var mayHaveFiles = space.Version > seen || ended.Contains(space.Id);
             if (space.RunsOn(Self) || mayHaveFiles && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
                 var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
-                var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);
+                var run = runner.RunAsync(stop);
                 _runners[space.Id] = (runner, run);
                 _ = run.ContinueWith(_ => _wakeup.Signal(), TaskScheduler.Default);
             }
