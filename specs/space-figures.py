@@ -6,6 +6,7 @@ Usage: specs/space-figures.py RECOVERKV many|kill|restore|etcd|flood
        specs/space-figures.py RECOVERKV default RECOVERKV_WITHOUT_SPACES"""
 import concurrent.futures
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -16,6 +17,8 @@ import sys
 import tempfile
 import threading
 import time
+import uuid
+import zlib
 
 PROGRAM, PORT, SPACES, KEYS = sys.argv[1], 19300, 100, 1_000_000
 work = pathlib.Path(tempfile.mkdtemp(prefix="recoverkv-figures-"))
@@ -52,7 +55,7 @@ def pool(port=PORT, program=PROGRAM, settings=""):
 
 def put(space, port=PORT + 5):
     """Writes through etcd's API, and tries again until that succeeds."""
-    end = time.monotonic() + 180
+    end = time.monotonic() + 60
     while time.monotonic() < end:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
         try:
@@ -120,10 +123,17 @@ def many(with_idle=True):
 
 
 def put_all(label, spaces):
+    """Writes to each space, 32 at a time. It begins no write after 150 s."""
+    def write(space):
+        if time.monotonic() - begun > 150:
+            return 0
+        put(space)
+        return 1
+
     begun = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(32) as threads:
-        list(threads.map(put, spaces))
-    print(f"{label}: {len(spaces)} have taken a write after {time.monotonic() - begun:.1f} s", flush=True)
+        count = sum(threads.map(write, spaces))
+    print(f"{label}: {count} of {len(spaces)} have taken a write after {time.monotonic() - begun:.1f} s", flush=True)
 
 
 def kill_under_load(nodes, spaces):
@@ -144,23 +154,41 @@ def kill_under_load(nodes, spaces):
         list(loads)
 
 
+def multiply(spaces, originals):
+    """Adds copies of the first spaces to the stopped nodes, because creating a thousand takes many minutes."""
+    roots = [work / f"{PORT + i}" / "spaces" for i in range(3)]
+    copies = [json.loads((root / "catalogue").read_text().split("\n", 1)[1]) for root in roots]
+    catalogue = max(copies, key=lambda copy: copy["version"])
+    catalogue["version"] += 1
+    records = [record for record in catalogue["records"] if record["name"] in spaces[:originals]]
+    for name, old in zip(spaces[originals:], itertools.cycle(records)):
+        new = dict(old, id=str(uuid.uuid4()), name=name, version=catalogue["version"])
+        catalogue["records"].append(new)
+        for root in roots:
+            shutil.copytree(*(root / f"{one['name']}.{uuid.UUID(one['id']).hex[:12]}" for one in (old, new)))
+    text = json.dumps(catalogue) + "\n"
+    for root in roots:
+        (root / "catalogue").write_text(f"recoverkv catalogue 1 {zlib.crc32(text.encode()):08x}\n{text}")
+    os.sync()
+
+
 def dense():
     spaces = [f"s{i:04}" for i in range(int(sys.argv[3]) if sys.argv[3:] else 1000)]
-    # The limit has to cover 4 MiB for each replica, which cannot be overbooked.
-    settings = f"max-replicas = {len(spaces)}, memory-limit = 12GiB, overbook {{ memory = 100, disk = 100 }}"
-    nodes, begun = pool(settings=settings), time.monotonic()
-    create(spaces[0])
-    with concurrent.futures.ThreadPoolExecutor(8) as threads:
-        list(threads.map(create, spaces[1:]))
-    print(f"created in {time.monotonic() - begun:.0f} s", run("pool", "list"), sep="\n", flush=True)
-    idle(f"{len(spaces)} spaces", nodes)
-    kill_under_load(nodes, spaces)
+    # The limit has to cover 4 MiB for each replica.
+    settings = f"max-replicas = {len(spaces)}, memory-limit = 12GiB"
+    nodes = pool(settings=settings)
+    for space in spaces[:3]:
+        create(space)
+    time.sleep(4)
     for process in nodes:
         process.kill()
         process.wait()
-    for i in range(3):
-        node(i, settings=settings)
+    multiply(spaces, 3)
+    nodes = [node(i, settings=settings) for i in range(3)]
     put_all("cold start", spaces)
+    idle(f"{len(spaces)} spaces", nodes)
+    print(run("pool", "list") + f"space list: {len(run('space', 'list').splitlines())} lines", flush=True)
+    kill_under_load(nodes, spaces)
 
 
 def lose(nodes):
