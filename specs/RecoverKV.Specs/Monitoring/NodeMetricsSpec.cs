@@ -29,7 +29,7 @@ public sealed partial class NodeMetricsSpec(MonitoredCluster cluster)
 
         // HttpTlsSpec, StandingSpec and PrometheusSpec cover the metrics that need TLS, a learner or an archive.
         string[] others = ["certificate_expiry_timestamp_seconds", "learner_lag_writes", "archive_age_seconds"];
-        Assert.Equal(scrape.Names.Concat(others).Order(), documented.Order());
+        Assert.Equal(scrape.Names.Concat(others).Concat(Spaces.ShortNodeSpec.Metrics).Order(), documented.Order());
     }
 
     [Fact]

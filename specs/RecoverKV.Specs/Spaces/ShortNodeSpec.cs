@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Specs.Host;
+using RecoverKV.Specs.Monitoring;
 using static RecoverKV.Specs.Spaces.TestPool;
 
 namespace RecoverKV.Specs.Spaces;
@@ -8,14 +9,21 @@ namespace RecoverKV.Specs.Spaces;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ShortNodeSpec
 {
+    /// <summary>Those that only a node with key spaces exports.</summary>
+    internal static readonly string[] Metrics =
+    [
+        "node_memory_used_bytes", "node_memory_limit_bytes", "node_disk_used_bytes", "node_disk_limit_bytes",
+        "node_disk_kept_bytes",
+    ];
+
     private static readonly byte[] Value = new byte[MiB / 4];
 
     [Fact]
     public async Task A_node_that_is_short_of_memory_stops_only_the_growing_space_as_follower_and_as_sequencer()
     {
         // node2 has 51 MiB for keys and values.
-        await using var pool = await StartAsync(
-            2, 0, node => "overbook.memory = 10" + (node == "node2" ? ", memory-limit = 256MiB" : ""));
+        await using var pool = await StartAsync(2, 0, node =>
+            "overbook.memory = 10" + (node == "node2" ? ", memory-limit = 256MiB, http.enabled = on" : ""));
         var (steady, old) = (await pool.CreateAsync("steady"), await pool.CreateAsync("old"));
         await pool.Admin.CreateSpaceAsync("growing", new() { QuotaBytes = 128 * MiB });
         await LeadAsync("node1", "node2");
@@ -25,6 +33,10 @@ public sealed class ShortNodeSpec
         var refusal = await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(growing, 100));
 
         Assert.Contains("node2 is short of memory", refusal.Message);
+        using var http = new HttpPort(pool["node2"].Server.Store.Settings.Http.Port);
+        var scrape = await http.ScrapeAsync();
+        Assert.Empty(Metrics.Except(scrape.Names));
+        Assert.True(scrape["node_memory_used_bytes"] >= scrape["node_memory_limit_bytes"]);
         await LeadAsync("node2", "node1");
         // A write that went to the previous sequencer first would have an unknown outcome.
         growing = await pool.ConnectAsync("growing", "node2");
