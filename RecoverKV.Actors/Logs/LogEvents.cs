@@ -58,7 +58,6 @@ internal static class LogEvents
 
     // Key spaces
     public static readonly LogEventType SpaceChanged = new(2400, nameof(SpaceChanged), Information);
-    public static readonly LogEventType SpaceWarning = new(2410, nameof(SpaceWarning), Warning);
     public static readonly LogEventType SpaceFailed = new(2401, nameof(SpaceFailed), Error);
     public static readonly LogEventType SpaceDataDeleted = new(2402, nameof(SpaceDataDeleted), Information);
     public static readonly LogEventType CatalogueFailed = new(2403, nameof(CatalogueFailed), Warning);
@@ -66,6 +65,7 @@ internal static class LogEvents
     public static readonly LogEventType NodeNearlyFull = new(2405, nameof(NodeNearlyFull), Warning);
     public static readonly LogEventType NodeHasCapacity = new(2406, nameof(NodeHasCapacity), Warning);
     public static readonly LogEventType KeptDataEvicted = new(2407, nameof(KeptDataEvicted), Warning);
+    public static readonly LogEventType SpaceWarning = new(2408, nameof(SpaceWarning), Warning);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

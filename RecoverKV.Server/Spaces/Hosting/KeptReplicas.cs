@@ -55,7 +55,12 @@ internal sealed class KeptReplicas(
         lock (_gate)
         {
             if (!Expire()) return;
-            for (var left = missing(); left > 0 && Stopped() is [var entry, ..];)
+            // The copy of a failed undo is about to be erased, and must not displace its own source.
+            var local = catalogue();
+            var erased = local.Current.ById.Values
+                .Where(space => space is { Phase: SpacePhase.Deleted, Kept: null } && runs(space.Id))
+                .Sum(space => SpaceFiles.SizeOf(local.DirectoryOf(space)));
+            for (var left = missing() - erased; left > 0 && Stopped() is [var entry, ..];)
             {
                 left -= Delete(entry, new LoggedEvent(
                     LogEvents.KeptDataEvicted,

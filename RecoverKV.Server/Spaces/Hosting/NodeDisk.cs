@@ -45,6 +45,8 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     /// <inheritdoc cref="ISharedVolume.MakeRoom"/>
     public void MakeRoom(long bytes)
     {
+        // Nothing gives way to a file that would not fit anyway.
+        if (bytes > 0 && Measure().Free + kept.Bytes < bytes) return;
         if (Surplus() < bytes) kept.GiveWay(() => bytes - Surplus());
     }
 

@@ -39,11 +39,14 @@ internal sealed class NodeMemory(NodeSettings settings, Action<LoggedEvent> log)
         return real + (long)((settings.Pool.MemoryFactor - 1) * Math.Max(0, real - replicas * SpaceRecord.Overhead));
     }
 
-    /// <summary>The automatic quota of the default space: what the node's other spaces leave.</summary>
-    public long DefaultQuotaBeside(IEnumerable<SpaceRecord> spaces) => Math.Max(
-        MinDefaultQuota,
-        settings.Quota.Memory - spaces.Sum(space =>
-            SpaceRecord.Overhead + (long)((space.Cost - SpaceRecord.Overhead) / settings.Pool.MemoryFactor)));
+    /// <summary>The automatic quota of the default space: what the node's other spaces leave. If repairs have
+    /// reserved everything, only the real memory bounds it.</summary>
+    public long DefaultQuotaBeside(IEnumerable<SpaceRecord> spaces)
+    {
+        var left = settings.Quota.Memory - spaces.Sum(space =>
+            SpaceRecord.Overhead + (long)((space.Cost - SpaceRecord.Overhead) / settings.Pool.MemoryFactor));
+        return left < 0 ? settings.Quota.Memory : Math.Max(MinDefaultQuota, left);
+    }
 
     public Account Open(bool isDefault)
     {

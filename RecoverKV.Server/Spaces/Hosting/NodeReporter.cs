@@ -34,7 +34,7 @@ internal sealed class NodeReporter(SpaceHost host)
             IsForeign = !follows,
             MaxReplicas = settings.Pool.MaxReplicas,
             DiskCapacity = host.Disk.Capacity(first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
-            Free = new Headroom(host.Memory.Free, host.Disk.Free),
+            Free = new Headroom(host.Memory.Free, host.Disk.Free, host.Disk.Surplus()),
         };
         return await OwnThread.Run(() => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root)));
     }

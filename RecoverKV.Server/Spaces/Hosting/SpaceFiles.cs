@@ -33,8 +33,7 @@ internal static class SpaceFiles
 
     /// <summary>The size of a stopped replica, and of a backup that has been received for it.</summary>
     public static long SizeOf(string data) => new[] { data, ScratchOf(data) }.Where(Directory.Exists)
-        .SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", SearchOption.AllDirectories))
-        .Sum(file => file.Exists ? file.Length : 0);
+        .Sum(SizeOfDirectory);
 
     /// <summary>The same for a caller that must not wait for a hung disk.</summary>
     public static Task<long> MeasureAsync(string data, CancellationToken stop) =>
@@ -141,6 +140,19 @@ internal static class SpaceFiles
         Delete(data);
         Rescue.Run(ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, bump, Decode(view));
         PutInPlace(data, settings);
+    }
+
+    private static long SizeOfDirectory(string path)
+    {
+        try
+        {
+            return Actors.DirectoryContents.AllFiles(path).Sum(file => file.Exists ? file.Length : 0);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // It has been erased meanwhile.
+            return 0;
+        }
     }
 
     private static View? Decode(byte[]? view) => view is null ? null : ((ViewAccepted)FactCodec.Decode("V", view)).View;

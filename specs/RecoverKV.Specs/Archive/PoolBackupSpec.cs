@@ -119,7 +119,9 @@ public sealed class PoolBackupSpec : IDisposable
         Succeeds(await pool.RunAsync($"space restore copy {Source} --space wide --quota 16MiB --replicas 1"));
         Assert.Equal("k\twide3\n", await DumpAsync(pool.Endpoints, "copy"));
         await TestArchive.PutAsync(await pool.ConnectAsync("copy"), "k", "last");
+        Succeeds(await pool.RunAsync($"space restore copy {Source} --replace"));
         await pool.Admin.DeleteSpaceAsync("copy", "copy");
+        Succeeds(await pool.RunAsync($"space restore copy {Source} --quota 16MiB --dry-run"));
 
         var living = (await pool.Admin.GetSpaceAsync("wide")).Cluster;
         Fails(3, "wide exists", await pool.RunAsync(Purge("wide")));

@@ -55,8 +55,11 @@ public sealed class NativeCodecsSpec(BothPrograms both)
         foreach (var fields in lines.Select(line => line.Split(' ')))
             await AcceptedAsync(Convert.FromHexString(fields[2]), "node", "message", $"{PeerSerializer.Id}", fields[1]);
 
-        var catalogue = File.ReadLines($"{specs}/Spaces/catalogue-0.4.0").Last();
-        await AcceptedAsync(Encoding.UTF8.GetBytes($$"""{"delta":{{catalogue}}}"""), "response");
+        foreach (var file in Directory.GetFiles($"{specs}/Spaces", "catalogue-*"))
+        {
+            var catalogue = File.ReadLines(file).Last();
+            await AcceptedAsync(Encoding.UTF8.GetBytes($$"""{"delta":{{catalogue}}}"""), "response");
+        }
     }
 
     [NativeFact]

@@ -1,10 +1,11 @@
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Specs.Spaces;
 
-/// <summary>The sample is of a pool that was restored in place. It is replacing the space <c>a</c>, and <c>b</c> uses
-/// more than its lowered quota.</summary>
+/// <summary>The sample of 0.4.0 is of a pool that was restored in place. It is replacing the space <c>a</c>, and
+/// <c>b</c> uses more than its lowered quota.</summary>
 public sealed class CatalogueFormatSpec
 {
     [Fact]
@@ -20,6 +21,22 @@ public sealed class CatalogueFormatSpec
         var (a, b) = (catalogue.Spaces["a"], catalogue.Spaces["b"]);
         Assert.Equal((SpacePhase.Restoring, Id(3), Id(4)), (a.Phase, a.Replaces, catalogue.ById[a.Replaces].Cluster));
         Assert.Equal((16 * TestPool.MiB, 20 * TestPool.MiB), (b.Quota, b.Overuse));
+    }
+
+    // The space was replaced, and that was undone.
+    [Fact]
+    public void A_stored_catalogue_keeps_what_an_undo_needs()
+    {
+        var (catalogue, _) = CatalogueFile.Read(
+            Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "catalogue-0.5.0"));
+
+        var live = catalogue.Spaces["a"];
+        var (source, undone) = (catalogue.ById[live.Source], catalogue.ById[live.Replaces]);
+        Assert.Equal((true, false, source.Id), (catalogue.Decides(source), catalogue.Decides(undone), undone.Replaces));
+        var kept = undone.Kept!;
+        Assert.Equal((StoreState.Undone, TimeSpan.FromDays(1)), (kept.State, kept.Until - kept.Since));
+        Assert.Equal((16 * TestPool.MiB, 500, 1), (kept.Space.Quota, kept.Space.RateLimit, kept.Figures!.Keys));
+        Assert.True(live.Figures!.Revision > undone.Figures!.Revision);
     }
 
     private static Guid Id(int digit) => new(new string((char)('0' + digit), 32));

@@ -34,6 +34,23 @@ public sealed class DegradedRepairSpec
     }
 
     [Fact]
+    public async Task An_overbooked_node_refuses_a_backup_that_it_cannot_hold_but_replaces_the_space_that_has_it()
+    {
+        // The node has 51 MiB for keys and values.
+        await using var pool = await TestPool.StartAsync(1, 0, "overbook.memory = 10, memory-limit = 256MiB");
+        using var folder = new TemporaryFolder();
+        await pool.Admin.CreateSpaceAsync("a", new() { QuotaBytes = 64 * TestPool.MiB });
+        var (client, file) = (await pool.ConnectAsync("a"), folder.File("a.rkv"));
+        for (var i = 0; i < 60; i++) await client.PutAsync($"{i}", new byte[TestPool.MiB / 2]);
+        var tenants = new Tenants(pool);
+        await tenants.RunAsync($"backup {file} --space a");
+
+        Assert.Contains("needs 31 MiB of memory", await tenants.RunAsync($"space restore b {file} --quota 64MiB", 3));
+        await tenants.RunAsync($"space restore a {file} --replace");
+        await tenants.RunAsync("space undo a");
+    }
+
+    [Fact]
     public async Task A_vacated_node_gets_no_replica_until_it_is_undrained()
     {
         await using var pool = await TestPool.StartAsync(1, spares: 1);

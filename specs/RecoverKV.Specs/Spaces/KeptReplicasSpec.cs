@@ -75,6 +75,20 @@ public sealed class KeptReplicasSpec : TimeProvider, IDisposable
         Assert.Equal((false, "bc"), (_kept.Expire(), Left));
     }
 
+    [Fact]
+    public async Task Nothing_gives_way_to_the_copy_of_a_failed_undo()
+    {
+        await KeepAsync("a", 0, 24);
+        var copy = await KeepAsync("b", 0, 24);
+        _running = copy.Id;
+        await CommitAsync(copy.Delete());
+
+        _kept.GiveWay(() => 100);
+        Assert.Equal("ab", Left);
+        _kept.GiveWay(() => 101);
+        Assert.Equal("b", Left);
+    }
+
     private static DateTimeOffset At(int hour) => DateTimeOffset.UnixEpoch.AddHours(hour);
 
     private Task CommitAsync(SpaceRecord space) =>

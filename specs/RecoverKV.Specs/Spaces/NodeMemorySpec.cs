@@ -57,6 +57,7 @@ public sealed class NodeMemorySpec
     public void A_repair_beyond_the_reservations_leaves_the_default_space_writable()
     {
         var node = Node();
+        Assert.Equal(200 * MiB, node.DefaultQuotaBeside([new(default, "a", SpacePhase.Open, 300 * MiB, [])]));
         var first = node.Open(isDefault: true);
         node.Open(false);
         Assert.Equal([100, 66, 66], [Allowed(first, 50, 100), Allowed(first, 50, 16), Allowed(first, 66, 16)]);
