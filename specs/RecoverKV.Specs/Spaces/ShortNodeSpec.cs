@@ -88,7 +88,7 @@ public sealed class ShortNodeSpec
         Assert.Equal("newer", node.Directories);
         await node.KillAsync();
         node.Fill();
-        Assert.NotNull(await (await node.StartAsync()).GetAsync("0"));
+        Assert.Equal(Value.Length, (await (await node.StartAsync()).GetAsync("0")).Value.Length);
         Assert.Equal("", node.Directories);
         Assert.Matches("(?s)older.*KeptDataEvicted.*newer.*KeptDataEvicted", node.Log);
         Assert.DoesNotContain("DiskFull", node.Log[..node.Log.LastIndexOf("KeptData", StringComparison.Ordinal)]);
@@ -100,7 +100,7 @@ public sealed class ShortNodeSpec
     {
         await FillAsync(steady, 4);
         await admin.PutAsync("small", "value");
-        Assert.NotNull(await growing.GetAsync("0"));
+        Assert.Equal(Value.Length, (await growing.GetAsync("0")).Value.Length);
         await growing.DeleteAsync("0");
         await admin.DeleteSpaceAsync("old", "old");
         await Poll.UntilAsync(() => Record.ExceptionAsync(() => FillAsync(growing, 3, "more")), e => e is null);
