@@ -83,7 +83,9 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
     private static IEnumerable<SpaceRecord> Retire(
         PoolSurvey survey, SpaceRecord space, Orphan inspected, StoreFigures data, bool erases)
     {
-        if (SourceOf(survey, space)?.Holders.Except(inspected.Holders).FirstOrDefault() is { } late)
+        // An intact majority has every write, unless it is of orphans, which may be an old copy.
+        if ((space.IsLossy || !inspected.Store.IsKept)
+            && SourceOf(survey, space)?.Holders.Except(inspected.Holders).FirstOrDefault() is { } late)
             throw new SpaceException(SpaceError.Unavailable, $"{late} has returned with a replica; try again");
         if (space.Replaces != inspected.Space.Id)
             yield return SpaceCreation.Displace(survey, space, StoreState.Undone, erases: false);

@@ -81,8 +81,10 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         var old = Source.Space;
         var present = Source.Stopped?.Holders.Length ?? old.Hosts.Count(node => survey.HasData(old, node));
         if (present == 0 && !Source.IsLive) throw NoData(command);
-        // An orphan's record may be older than its view, so this refuses no adoption.
-        var asked = Source.IsKept ? command : command with { Action = PoolAction.Rescue };
+        // The record may not name the members of the view, so this refuses only to spare a live space the outage.
+        var asked = Displaced is not null && old.Phase == SpacePhase.Open
+            ? command
+            : command with { Action = PoolAction.Rescue };
         return LossOf(asked, survey, old, present, old.Nodes.Length);
     }
 

@@ -25,6 +25,17 @@ public sealed class PoolSimulationSpec
         Assert.Empty(situations.Except(reached));
     }
 
+    [Theory]
+    [InlineData(4998, "a removed node reports a stale replica during the undo")]
+    [InlineData(7974, "the record of an unfinished space names more nodes than its view")]
+    public void An_undo_that_loses_no_write_is_not_refused(ulong seed, string situation)
+    {
+        var world = new World(seed).Run();
+
+        Assert.Contains("Undo owed", world.Marks);
+        Assert.True(world.Violations.Count == 0, $"{situation}: {string.Join("; ", world.Violations)}");
+    }
+
     [Fact]
     public void A_seed_has_the_same_trace_in_each_run()
     {
