@@ -20,6 +20,10 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     // When a vacated spare counts as gone. A later node of that name takes replicas.
     private static readonly TimeSpan SwitchedOff = TimeSpan.FromSeconds(30);
 
+    // For how long a restored cluster waits for its spares before it adopts spaces, which gives them new cluster ids.
+    private static readonly TimeSpan SpareTime = TimeSpan.FromSeconds(20);
+
+    private readonly long _begunAt = host.Time.GetTimestamp();
     private readonly Dictionary<string, Peer> _peers = [];
 
     private sealed class Peer
@@ -55,10 +59,6 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     // never contacts that catalogue's nodes.
     private async Task<bool?> TakeOverAsync(SurveyedNode[] nodes)
     {
-        // A copy in another network has the same addresses, and would write to the archives of the live spaces. Only a
-        // spare that still runs them shows that this is their network.
-        if (host.Settings.Archive is not null && !Array.Exists(nodes, node => node.Report is { IsForeign: true }))
-            return null;
         var members = host.Root.View!.Nodes;
         var offered = nodes.Select(node => _peers[node.Name].Last.Former).OfType<CatalogueDelta>()
             .Select(Catalogue.Empty.With)
@@ -68,10 +68,17 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
         // The members come first, and know best which pool was the last.
         if (offered.Where(former => former.Pool == offered[0].Pool).MaxBy(former => former.Version) is not { } latest)
             return null;
+        // A copy in another network has the same addresses, and would write to the archives of the live spaces. Only a
+        // spare that still runs them shows that this is their network.
+        if (host.Settings.Archive is not null && !Array.Exists(nodes, node => node.Report is { IsForeign: true }))
+            return MayHaveLateSpare(latest) ? false : null;
         if (!await host.Exchange.HasTakenOverAsync(latest, cluster)) return false;
         await host.Catalogue.MergeAsync(latest.After(0), cluster);
         return true;
     }
+
+    private bool MayHaveLateSpare(Catalogue former) => host.Time.GetElapsedTime(_begunAt) < SpareTime
+        && former.Nodes.Values.Any(node => node.Role == NodeRole.Spare);
 
     private IEnumerable<SurveyedNode> Nodes(Catalogue catalogue)
     {

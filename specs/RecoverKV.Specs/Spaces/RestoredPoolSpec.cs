@@ -37,6 +37,27 @@ public sealed class RestoredPoolSpec : IDisposable
     }
 
     [Fact]
+    public async Task With_an_archive_the_spaces_continue_although_the_spare_starts_after_the_members()
+    {
+        var url = Directory.CreateDirectory(_folder.File("archive")).FullName.Replace('\\', '/');
+        await using var pool = await TestPool.StartAsync(1, 1, $"archive {{ url = \"{url}\", encryption = off }}");
+        var tenants = await Tenants.CreateAsync(pool, "a:node1", "b:node2");
+        var original = (await pool.Admin.GetSpaceAsync("a")).Cluster;
+        await tenants.RunAsync($"backup {Backup}");
+        await Task.WhenAll(pool.Nodes.Select(node => node.KillAsync()));
+
+        await RestoreAsync(pool, "node1");
+        // Longer than a round of the controller.
+        await Task.Delay(TimeSpan.FromSeconds(4));
+        await pool.RestartAsync("node2");
+
+        await pool.NodesOfAsync("a");
+        Assert.Equal(original, (await pool.Admin.GetSpaceAsync("a")).Cluster);
+        await tenants.UntilReadyAsync();
+        await tenants.CheckAsync();
+    }
+
+    [Fact]
     public async Task With_an_archive_the_same_addresses_are_no_proof_so_the_spaces_get_archives_of_their_own()
     {
         var (url, keys) = (_folder.File("archive").Replace('\\', '/'), _folder.File("keys").Replace('\\', '/'));
