@@ -83,13 +83,14 @@ internal sealed class World
 
     public static double CopySeconds(StoreFigures data) => 0.3 + data.Keys * Group.BytesPerKey / 2e6;
 
-    public World Run()
+    /// <param name="script">Takes the place of the random operator and faults.</param>
+    public World Run(Func<Task>? script = null)
     {
         foreach (var machine in Machines) machine.Start();
         Process.After(0, Tick);
         try
         {
-            Loop.RunUntil(Process.RunAsync(new PoolOperator(this).RunAsync).Unwrap());
+            Loop.RunUntil(Process.RunAsync(script ?? new PoolOperator(this).RunAsync).Unwrap());
         }
         catch (Exception e)
         {

@@ -1,4 +1,7 @@
+using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 using RecoverKV.PoolSimulation;
+using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Specs.Spaces;
 
@@ -25,15 +28,44 @@ public sealed class PoolSimulationSpec
         Assert.Empty(situations.Except(reached));
     }
 
-    [Theory]
-    [InlineData(4998, "a removed node reports a stale replica during the undo")]
-    [InlineData(7974, "the record of an unfinished space names more nodes than its view")]
-    public void An_undo_that_loses_no_write_is_not_refused(ulong seed, string situation)
+    [Fact]
+    public void An_undo_from_an_intact_majority_goes_on_when_the_third_node_returns()
     {
-        var world = new World(seed).Run();
+        var world = Enumerable.Range(1, 100).Select(seed => new World((ulong)seed))
+            .First(one => one is { Members.Length: 3, Machines.Length: 3 });
+        var client = new PoolClient(world);
 
-        Assert.Contains("Undo owed", world.Marks);
-        Assert.True(world.Violations.Count == 0, $"{situation}: {string.Join("; ", world.Violations)}");
+        world.Run(async () =>
+        {
+            await client.RestoreAsync(New(PoolAction.BeginRestore), new StoreFigures(1, 1, Keys: 10_000));
+            var deletion = client.New(PoolAction.Delete, "a");
+            world.Data.Announce(deletion, world.Groups.Values.Single(), world.Now);
+            await client.SendAsync(deletion);
+            var away = world.Machines.First(machine => machine != world.Root.Leader);
+            away.Kill();
+            var undo = client.SendAsync(New(PoolAction.Undo));
+            await world.Process.DelayAsync(4);
+            Assert.Equal(away.Name, world.Root.Records.Values.Single(one => one.Source != Guid.Empty).Nodes[2]);
+            Assert.False(undo.IsCompleted);
+            away.Start();
+            Assert.Equal(PoolStatus.Done, (await undo)?.Status);
+        });
+
+        Assert.Empty(world.Violations);
+
+        PoolCommand New(PoolAction action) => client.New(action, "a") with { SpaceId = world.Random.Guid() };
+    }
+
+    [Fact]
+    public void An_undo_that_displaces_nothing_leaves_it_to_the_files_whether_a_majority_is_present()
+    {
+        var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Restoring, 0, ["n1", "n2", "n3"]);
+        var kept = space.Delete() with { Kept = new(space, StoreState.Deleted, default, DateTimeOffset.MaxValue) };
+        var report = new NodeReport(0, "", 0, 0, [], []) { Default = new(Guid.Empty), Orphans = [new(kept, false)] };
+        var survey = new PoolSurvey(Catalogue.Empty, [new(new("n1", "n1:1", ""), true, report)]);
+        var undo = new PoolCommand(PoolAction.Undo, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+
+        Assert.Contains("only 1 of the 3", Revival.Begin(survey, undo).Forecast(survey, undo));
     }
 
     [Fact]
