@@ -9,7 +9,8 @@ namespace RecoverKV.Server.Archive.Restoring;
 /// <param name="Keeps">Whether <c>--keep-revision</c> is given.</param>
 internal readonly record struct RevisionBump(long Given, bool Keeps)
 {
-    private const long Margin = 1_000_000_000;
+    /// <summary>The default for the writes that nothing records: a day at 10,000 a second.</summary>
+    public const long Margin = 1_000_000_000;
 
     /// <summary>How far all stores in an archive have got that have the name of the source or of the target. Clients
     /// may have seen the revisions of any of them.</summary>

@@ -20,8 +20,7 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
         var command = request with { Action = action, SpaceId = deletes ? Guid.Empty : host.NewId() };
         var survey = await controller.EditAsync(
             _ => [], until: found => action != PoolAction.Rescue || !found.LacksLeader(command.Space));
-        if (survey.OlderNode is { } older)
-            throw new SpaceException(SpaceError.NeedsUpgrade, $"{older} runs an older release; upgrade it first");
+        if (survey.OlderNode is { } older) throw CatalogueEditor.NotUpgraded(older);
         if (action is PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo)
         {
             var revival = Revival.Begin(survey, command);

@@ -1,4 +1,3 @@
-using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -90,7 +89,7 @@ internal sealed class KeptReplicas(
         foreach (var entry in stopped.Where(entry => entry.Bytes is null))
         {
             entry.IsPartial = !Directory.Exists(entry.Data);
-            entry.Bytes = entry.IsPartial ? 0 : DirectoryContents.AllFiles(entry.Data).Sum(file => file.Length);
+            entry.Bytes = entry.IsPartial ? 0 : SpaceFiles.SizeOf(entry.Data);
         }
 
         Bytes = stopped.Sum(entry => entry.Bytes ?? 0);

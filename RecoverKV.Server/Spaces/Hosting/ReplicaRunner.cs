@@ -11,7 +11,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>
 /// Keeps this node's replica of one space running, and makes the space's membership changes while it is the sequencer.
-/// It deletes the replica only when the space is deleted, or when the space's own sequencer says that this node is no
+/// It deletes the replica only when the space is erased, or when the space's own sequencer says that this node is no
 /// member. A failure affects no other space.
 /// </summary>
 internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)

@@ -85,8 +85,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     public static void RequireUpgraded(PoolSurvey survey)
     {
         if (survey.Nodes.Values.FirstOrDefault(node => node.Report is { Default: null }) is { } older)
-            throw new SpaceException(SpaceError.NeedsUpgrade, $"{older.Name} runs an older release; upgrade it first");
+            throw NotUpgraded(older.Name);
     }
+
+    public static SpaceException NotUpgraded(string node) =>
+        new(SpaceError.NeedsUpgrade, $"{node} runs an older release; upgrade it first");
 
     /// <summary>The command's new space, with the settings of one that it replaces, and no nodes yet.</summary>
     public SpaceRecord SuccessorOf(SpaceRecord old) => WithOptions(New(SpacePhase.Restoring, old.Quota) with

@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -9,8 +10,6 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <param name="Displaced">The live store that gives up the name; null if the name is free.</param>
 internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore? Displaced)
 {
-    private const long DefaultBump = 1_000_000_000;
-
     /// <exception cref="SpaceException">The command is refused.</exception>
     public static Revival Begin(PoolSurvey survey, PoolCommand command)
     {
@@ -49,7 +48,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         var between = catalogue.ById.Values.Where(other => space.Source != Guid.Empty && other.Name == space.Name
             && other.Id != space.Source
             && (other.Id == space.Replaces || other is { Figures: not null } && other.Version > since)).ToList();
-        var margin = given > 0 || !isLossy && between.Count == 0 ? given : DefaultBump;
+        var margin = given > 0 || !isLossy && between.Count == 0 ? given : RevisionBump.Margin;
         return margin
             + (between.Count == 0 ? 0 : data.Behind([space.ReplacedFigures, .. between.Select(one => one.Figures)]));
     }
@@ -100,9 +99,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
                 SpaceError.InUse, $"the name {name} now belongs to {store.Info}; give the old data another with --as");
         if (command.Displaces is { } shown && shown != store.Info.Id)
             throw new SpaceException(SpaceError.InUse, $"the name {name} has just passed to {store.Info}; try again");
-        return survey.OlderNode is { } older
-            ? throw new SpaceException(SpaceError.NeedsUpgrade, $"{older} runs an older release; upgrade it first")
-            : store;
+        return survey.OlderNode is { } older ? throw CatalogueEditor.NotUpgraded(older) : store;
     }
 
     // Each holder loads its replica, and other spaces may have taken the memory since it stopped.
