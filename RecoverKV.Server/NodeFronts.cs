@@ -4,9 +4,11 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.ActorApi;
 using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Metrics;
 using RecoverKV.Server.Http;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Original;
@@ -40,6 +42,10 @@ internal sealed class NodeFronts : IAsyncDisposable
         Store = new NodeStore(settings, new NodeMetrics(_meter));
     }
 
+    /// <summary>Whether the node has a process of its own. An application that embeds one may connect as soon as the
+    /// start has returned.</summary>
+    public bool IsProgram { get; init; }
+
     /// <summary>How the fronts reach the cluster.</summary>
     public NodeStore Store { get; }
 
@@ -66,6 +72,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     public async Task StartAsync()
     {
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
+        _ = Store.EtcdCredentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         _running.Push(Spaces = new KeySpaces(Store, _log));
         if (_meter is not null) _export = new MetricsExport(Store, _meter, Spaces);
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
@@ -127,8 +134,16 @@ internal sealed class NodeFronts : IAsyncDisposable
     private async Task StartEtcdAsync(EtcdSettings etcd)
     {
         _balanced.Add(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
-        _balanced.Add(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces));
+        // No other node serves while a cluster forms, or if it has only this one, so their clients had better wait.
+        var hasOthers = _settings.Members.Count > 1 || _settings.Pool.IsJoining;
+        var opensLate = IsProgram && hasOthers && File.Exists(Path.Combine(_settings.Data, DataFolder.IdentityName));
+        var endpoint = await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces, opensLate);
+        _balanced.Add(endpoint);
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
+        if (etcd.MetricsListen is []) return;
+        await StartAsync(
+            MetricsPort.Name, etcd.IsOptional,
+            async () => _running.Push(await MetricsPort.StartAsync(Store, _log.For("etcd API"), endpoint)));
     }
 
     private async Task StartHttpAsync(HttpSettings http)

@@ -30,7 +30,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
     {
         Settings = settings;
         _log = processLog ?? settings.CreateLog(StandardStream.WriteLogLine);
-        _fronts = new NodeFronts(settings, _log);
+        _fronts = new NodeFronts(settings, _log) { IsProgram = processLog is not null };
         _crash = processLog is null ? Crash : UncleanExit.Now;
         // The node inherits neither the caller's synchronization context nor its logging scopes and trace.
         using (ExecutionContext.SuppressFlow())

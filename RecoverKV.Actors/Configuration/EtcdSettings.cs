@@ -12,17 +12,32 @@ internal sealed record EtcdSettings
     /// <summary>Whether the node serves the API.</summary>
     public required bool Enabled { get; init; }
 
-    /// <summary>The host name or address to listen on.</summary>
-    public required string Host { get; init; }
+    /// <summary>Where the API listens; never empty.</summary>
+    public required IReadOnlyList<ListenUrl> Listen { get; init; }
 
-    /// <summary>The port to listen on.</summary>
-    public required int Port { get; init; }
+    /// <summary>Where only the metrics and the health checks are served.</summary>
+    public required IReadOnlyList<ListenUrl> MetricsListen { get; init; }
+
+    /// <summary>The port's own certificate and client CA; null if it uses the node's.</summary>
+    public required TlsSettings? OwnTls { get; init; }
+
+    /// <summary>Whether the common name of a client's certificate is its user.</summary>
+    public required bool HasCertificateUsers { get; init; }
+
+    /// <summary>Whether <c>MemberList</c> and <c>Status</c> need a user while authentication is enabled.</summary>
+    public required bool StatusNeedsLogin { get; init; }
+
+    /// <summary>The host of the <see cref="ListenUrl.Primary">primary address</see>.</summary>
+    public string Host => ListenUrl.Primary(Listen).Host;
+
+    /// <summary>Its port.</summary>
+    public int Port => ListenUrl.Primary(Listen).Port;
 
     /// <summary>The addresses at which clients reach the nodes.</summary>
     public required IReadOnlyList<Member> Advertised { get; init; }
 
-    /// <summary>Whether connections use TLS.</summary>
-    public required bool Tls { get; init; }
+    /// <summary>Whether the primary address uses TLS.</summary>
+    public bool Tls => ListenUrl.Primary(Listen).Tls;
 
     /// <summary>Whether the node starts without the API if the port is in use.</summary>
     public required bool IsOptional { get; init; }
@@ -52,16 +67,24 @@ internal sealed record EtcdSettings
         var enabled = read.Choice("etcd.enabled", SettingsReader.OnOff);
         var host = read.Host("etcd.host");
         var port = read.Int("etcd.port", 1, 65535);
+        var own = TlsSettings.ReadForEtcd(read);
+        var hasCertificate = nodeHasTls || own is not null;
+        var listen = ReadUrls(read, "etcd.listen", hasCertificate, []);
+        var reachable = enabled && !Hosts.IsLoopback(host) ? host : null;
+        if (listen is [])
+            listen = [new(host, port, FrontTls.Read(read, "etcd", "The etcd API", hasCertificate, reachable))];
+        port = ListenUrl.Primary(listen).Port;
         List<Member> advertised =
             [.. read.Members("etcd.advertise", "a list of \"id@host:port\"", "entries like \"id@host:port\"")];
         return new EtcdSettings
         {
             Enabled = enabled,
-            Host = host,
-            Port = port,
+            Listen = listen,
+            MetricsListen = ReadUrls(read, "etcd.metrics-listen", hasCertificate, listen),
+            OwnTls = own,
+            HasCertificateUsers = read.Choice("etcd.certificate-users", SettingsReader.OnOff),
+            StatusNeedsLogin = read.Choice("etcd.status-needs-login", SettingsReader.OnOff),
             Advertised = advertised.Count > 0 ? advertised : [.. members.Select(member => member with { Port = port })],
-            Tls = FrontTls.Read(
-                read, "etcd", "The etcd API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
             Version = ReadVersion(read),
             HasEtcdSnapshots = read.Choice(
@@ -69,6 +92,26 @@ internal sealed record EtcdSettings
             SpaceDomain = read.Host("etcd.space-domain", orEmpty: true).TrimEnd('.').ToLowerInvariant(),
             SpacePortOffset = read.Int("etcd.space-port-offset", 0, 99),
         };
+    }
+
+    private static List<ListenUrl> ReadUrls(
+        SettingsReader read, string path, bool hasCertificate, List<ListenUrl> taken)
+    {
+        List<ListenUrl> urls = [];
+        foreach (var text in read.List(path, "a list of URLs"))
+        {
+            var url = ListenUrl.Parse(text) ?? throw Refuse($"expected {ListenUrl.Expected}");
+            if (url.Tls && !hasCertificate)
+                throw Refuse("https needs recoverkv.etcd.certificate, or recoverkv.tls.mode = on");
+            if (urls.Concat(taken).FirstOrDefault(other => other.Endpoint == url.Endpoint) is { } same)
+                throw Refuse($"{same} has this address already");
+            urls.Add(url);
+
+            InvalidSettingsException Refuse(string why) =>
+                InvalidSettingsException.Of(SettingsReader.Full(path), $"\"{text}\"", why);
+        }
+
+        return urls;
     }
 
     private static Version ReadVersion(SettingsReader read) =>

@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.Configuration;
 /// hocon/reference.conf.</summary>
 public sealed record TlsSettings
 {
-    private const string Path = "recoverkv.tls";
+    private const string NodePath = "recoverkv.tls";
 
     /// <summary>Whether connections are encrypted.</summary>
     public required bool On { get; init; }
@@ -24,6 +24,12 @@ public sealed record TlsSettings
     /// <summary>Whether clients must show a certificate.</summary>
     public required bool ClientsNeedCertificates { get; init; }
 
+    /// <summary>The block that has these settings.</summary>
+    internal string Path { get; private init; } = NodePath;
+
+    /// <summary>Whether clients are asked for a certificate. Only etcd's port can do without a CA.</summary>
+    internal bool ChecksClients => Path == NodePath || Authority.Length > 0;
+
     /// <param name="read">The settings.</param>
     /// <param name="node">The id of the node.</param>
     /// <param name="listensAt">The host that it listens at.</param>
@@ -39,19 +45,42 @@ public sealed record TlsSettings
             Certificate = read.FullPath("tls.certificate"),
             Key = read.FullPath("tls.key"),
             Authority = read.FullPath("tls.authority"),
-            ClientsNeedCertificates = read.Choice("tls.client-certificates", new Dictionary<string, bool>
-            {
-                ["required"] = true,
-                ["optional"] = false,
-            }),
+            ClientsNeedCertificates = AreRequired(read, "tls.client-certificates"),
         };
         if (!isGiven && !Hosts.IsLoopback(listensAt))
             throw InvalidSettingsException.Expected(
-                $"{Path}.mode", "", "on or off",
+                $"{NodePath}.mode", "", "on or off",
                 $"This node listens on {listensAt}, which other machines can reach. Set it to on to use TLS, or to off "
                 + "to accept unencrypted traffic.");
         if (settings.On) settings.Load(node);
         return settings;
+    }
+
+    /// <summary>The files of etcd's port, which are read when it opens; null if it has none of its own.</summary>
+    internal static TlsSettings? ReadForEtcd(SettingsReader read)
+    {
+        var own = new TlsSettings
+        {
+            On = true,
+            Path = "recoverkv.etcd",
+            Certificate = read.FullPath("etcd.certificate"),
+            Key = read.FullPath("etcd.key"),
+            Authority = read.FullPath("etcd.authority"),
+            ClientsNeedCertificates = AreRequired(read, "etcd.client-certificates"),
+        };
+        return own switch
+        {
+            { Certificate: "", Key: "", Authority: "", ClientsNeedCertificates: true } => null,
+            { Certificate: "" } => throw Missing(
+                "certificate", "key, authority and client-certificates apply only with the port's own certificate."),
+            { Key: "" } => throw Missing("key", "The port's own certificate needs its private key."),
+            { Authority: "", ClientsNeedCertificates: true } => throw Missing(
+                "authority", $"To accept any client, set {own.Path}.client-certificates = optional."),
+            _ => own,
+        };
+
+        InvalidSettingsException Missing(string key, string hint) =>
+            InvalidSettingsException.Expected($"{own.Path}.{key}", "", "the path of a PEM file", hint);
     }
 
     /// <summary>Whether it was decided if there is TLS: it need not be where nobody but this machine can
@@ -75,7 +104,7 @@ public sealed record TlsSettings
                 $"{Path}.certificate", "", "the path of the node's certificate");
         try
         {
-            return Credentials.Texts.Read(Authority, Certificate, Key);
+            return Credentials.Texts.Read(ChecksClients ? Authority : Certificate, Certificate, Key);
         }
         catch (BadCredentialsException e)
         {
@@ -89,6 +118,8 @@ public sealed record TlsSettings
         try
         {
             var credentials = Credentials.Parse(texts);
+            // The CA of etcd's clients need not be the one that has signed its server's certificate.
+            if (Path != NodePath) return credentials;
             if (NodeCertificate.WhyNot(node, credentials.Certificate!) is { } wrong)
                 throw InvalidSettingsException.Of($"{Path}.certificate", SettingsReader.Quote(Certificate), wrong);
             return credentials.WhyNotOwn(asServer: true) is { } why
@@ -101,13 +132,16 @@ public sealed record TlsSettings
         }
     }
 
-    private static InvalidSettingsException Of(BadCredentialsException e)
+    private static bool AreRequired(SettingsReader read, string path) =>
+        read.Choice(path, new Dictionary<string, bool> { ["required"] = true, ["optional"] = false });
+
+    private InvalidSettingsException Of(BadCredentialsException e)
     {
         var key = e.File switch
         {
-            CredentialsFile.Authority => "authority",
-            CredentialsFile.Certificate => "certificate",
-            _ => "key",
+            CredentialsFile.Authority when ChecksClients => "authority",
+            CredentialsFile.Key => "key",
+            _ => "certificate",
         };
         // The clock may not be set yet, and the files may be mounted late or be in the middle of a rotation.
         return new(InvalidSettingsException.Of($"{Path}.{key}", SettingsReader.Quote(e.Path), e.Message).Message)

@@ -37,6 +37,8 @@ internal sealed class NodeCredentials
     /// <summary>Whether clients must show a certificate.</summary>
     internal bool ClientsNeedCertificates => _settings.ClientsNeedCertificates;
 
+    internal TlsSettings Settings => _settings;
+
     /// <summary>Those of now.</summary>
     internal Credentials Current => _current;
 
@@ -75,7 +77,7 @@ internal sealed class NodeCredentials
                 (_texts, _warnAt) = (texts, default);
                 log(new LoggedEvent(
                     LogEvents.CertificatesReloaded,
-                    "Reloaded the TLS certificates (recoverkv.tls); this node's certificate "
+                    $"Reloaded the TLS certificates ({_settings.Path}); this node's certificate "
                     + $"{Ends(_current.Certificate!)}"));
             }
 
@@ -101,7 +103,7 @@ internal sealed class NodeCredentials
         _warnAt = now + Again;
         log(new LoggedEvent(
             LogEvents.CertificateExpiring,
-            $"This node's certificate {Ends(_current.Certificate)}; rotate it soon (recoverkv.tls.certificate)",
+            $"This node's certificate {Ends(_current.Certificate)}; rotate it soon ({_settings.Path}.certificate)",
             ("expires", $"{_current.Certificate.NotAfter.ToUniversalTime():s}Z")));
     }
 

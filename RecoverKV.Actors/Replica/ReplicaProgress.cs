@@ -17,6 +17,7 @@ internal sealed class ReplicaProgress
     private const int CutOffAfter = 2, CutOffAfterStart = 5;
     private static readonly TimeSpan MinLease = TimeSpan.FromSeconds(1);
 
+    private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile CancellationTokenSource _cutOff = new();
     private volatile bool _isStarting = true;
     private volatile bool _lacksSequencer;
@@ -34,6 +35,12 @@ internal sealed class ReplicaProgress
 
     /// <summary>Whether it has been able to answer linearizable reads since its start.</summary>
     public bool HasServed => _hasServed;
+
+    /// <summary>Completes when <see cref="HasServed"/> is first set.</summary>
+    public Task Served => _served.Task;
+
+    /// <summary>The keys that it has put and deleted since its start.</summary>
+    public (long Puts, long Deletes) Changes { get; private set; }
 
     /// <summary>For how long its journal has been waiting for the disk, as of the last tick.</summary>
     public TimeSpan DiskWait => new(Volatile.Read(ref _diskWait));
@@ -65,6 +72,7 @@ internal sealed class ReplicaProgress
     /// <summary>The replica has handled an input.</summary>
     public void Advance(ReplicaCore core, TimeSpan now)
     {
+        Changes = (core.State.Keys.Puts, core.State.Keys.Deletes);
         if (_hasServed || core.Applied < Uid.Min(_storedAtStart, core.Contiguous)) return;
         // A new data directory says nothing about what an earlier one has served.
         var knowsCommitted = core.LastHeartbeat != default || core.View.HasMember(core.Options.Self);
@@ -73,6 +81,7 @@ internal sealed class ReplicaProgress
         if (_isStarting && (serves || core.KnownSequencer(now) is not null))
             (_lackingSince, _lacksSequencer, _isStarting) = (null, false, false);
         _hasServed = serves;
+        if (serves) _served.TrySetResult();
     }
 
     /// <summary>Time has passed.</summary>

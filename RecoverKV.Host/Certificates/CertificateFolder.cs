@@ -132,14 +132,18 @@ internal sealed class CertificateFolder
 
     private void Make(string name, int days, Action<CertificateRequest> extend) => Try(_path, () =>
     {
+        if (WhyNotSigner() is { } why) throw new IOException($"{AuthorityName}.pem cannot sign certificates: {why}");
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = Request(name, key);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(
             new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(
-            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-                _authority, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        if (_authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuer)
+        {
+            request.CertificateExtensions.Add(
+                X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(issuer));
+        }
+
         extend(request);
         var now = DateTimeOffset.UtcNow;
         DateTimeOffset end = now + TimeSpan.FromDays(days), last = new(_authority.NotAfter.ToUniversalTime());
@@ -147,11 +151,25 @@ internal sealed class CertificateFolder
         var serial = RandomNumberGenerator.GetBytes(16);
         // A positive number of its whole length.
         serial[0] = (byte)(serial[0] & 0x7f | 0x40);
-        using var made = request.Create(_authority, begin < first ? first : begin, end > last ? last : end, serial);
+        using var rsa = _authority.GetRSAPrivateKey();
+        using var ecdsa = _authority.GetECDsaPrivateKey();
+        var signer = rsa is not null ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+            : X509SignatureGenerator.CreateForECDsa(ecdsa ?? throw new IOException("expected an RSA or ECDSA CA"));
+        using var made = request.Create(
+            _authority.SubjectName, signer, begin < first ? first : begin, end > last ? last : end, serial);
         Write(Key(name), key.ExportPkcs8PrivateKeyPem(), KeyMode);
         Write(Certificate(name), made.ExportCertificatePem(), CertificateMode);
         return true;
     });
+
+    private string? WhyNotSigner() =>
+        !_authority.Extensions.OfType<X509BasicConstraintsExtension>().Any(basic => basic.CertificateAuthority)
+            ? "its basic constraints lack CA:TRUE"
+        : _authority.Extensions.OfType<X509KeyUsageExtension>()
+            .Any(usage => !usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign))
+            ? "its key usage lacks keyCertSign"
+        : _authority.NotAfter.ToUniversalTime() < DateTime.UtcNow ? Credentials.WhyNotCurrent(_authority)
+        : null;
 
     private static CertificateRequest Request(string name, ECDsa key)
     {

@@ -52,12 +52,15 @@ internal sealed class EtcdApi
 
     /// <summary>The port that the node's settings describe.</summary>
     public static WebPort PortOf(NodeStore node, Action<LoggedEvent> log) => new(
-        PortName, node.Settings.Etcd.Host, node.Settings.Etcd.Port, "port for etcd's API with recoverkv.etcd.port", log)
+        PortName, node.Settings.Etcd.Host, node.Settings.Etcd.Port,
+        "port for etcd's API with recoverkv.etcd.port or recoverkv.etcd.listen", log)
     {
         NativeAddress = node.Settings.Self.Endpoint,
         Protocols = HttpProtocols.Http1AndHttp2,
         MaxConnections = Math.Min(MaxConnections, node.Settings.Memory.Connections),
-        Credentials = node.Settings.Etcd.Tls ? node.Credentials : null,
+        Addresses = node.Settings.Etcd.Listen,
+        Credentials = node.EtcdCredentials ?? node.Credentials,
+        HasCertificateUsers = node.Settings.Etcd.HasCertificateUsers,
         Configure = kestrel => Configure(kestrel, node.Budget),
     };
 

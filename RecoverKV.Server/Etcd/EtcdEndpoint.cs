@@ -23,14 +23,29 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     private readonly EtcdApi _api;
     private readonly WebServer _server;
 
-    private EtcdEndpoint(NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics)
+    private EtcdEndpoint(NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics, bool opensLate)
     {
-        var port = EtcdApi.PortOf(node, log) with { OnConnection = ServeAsync };
         // A node that takes longer, as for a state transfer, must still report its status and serve other spaces.
         var end = Environment.TickCount64 + MaxHoldMilliseconds;
-        port = port with { HoldsConnections = () => Environment.TickCount64 < end && node.IsArriving };
+        var port = EtcdApi.PortOf(node, log) with
+        {
+            OnConnection = ServeAsync,
+            HoldsConnections = IsArriving,
+            Opening = opensLate ? ArrivedAsync() : Task.CompletedTask,
+        };
         (_node, _server) = (node, new WebServer(port));
         _api = new EtcdApi(node, metrics, _server.Stopping);
+
+        bool IsArriving() => Environment.TickCount64 < end && node.IsArriving;
+
+        async Task ArrivedAsync()
+        {
+            while (IsArriving())
+            {
+                var pause = Task.Delay(50);
+                await (node.Progress?.Served is { IsCompleted: false } served ? Task.WhenAny(served, pause) : pause);
+            }
+        }
     }
 
     /// <summary>The memory that its calls may hold.</summary>
@@ -38,16 +53,23 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
 
     public IReadOnlyList<EtcdMethod> Methods => _api.Methods;
 
+    /// <summary>Serves a request as if it had arrived on this port.</summary>
+    public RequestDelegate Route { get; private set; } = null!;
+
     /// <summary>Starts to listen.</summary>
     /// <param name="node">The default space.</param>
     /// <param name="log">The node's log.</param>
     /// <param name="metrics">Serves <c>/metrics</c>.</param>
     /// <param name="spaces">Serves the calls whose host name selects a key space, and those at a spare.</param>
+    /// <param name="opensLate">Whether the port refuses connections until the node serves.</param>
     /// <exception cref="Actors.NodeFailedException">The port is in use.</exception>
     public static async Task<EtcdEndpoint> StartAsync(
-        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null, KeySpaces? spaces = null)
+        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null, KeySpaces? spaces = null,
+        bool opensLate = false)
     {
-        var (endpoint, domain) = (new EtcdEndpoint(node, log, metrics), $".{node.Settings.Etcd.SpaceDomain}");
+        var endpoint = new EtcdEndpoint(node, log, metrics, opensLate);
+        var domain = $".{node.Settings.Etcd.SpaceDomain}";
+        endpoint.Route = RouteAsync;
         await endpoint._server.StartAsync(
             HalfClose.ExceptForLocks(WaitingCall.ElsewhereWhenDraining(node, RouteAsync)), endpoint);
         return endpoint;

@@ -27,7 +27,7 @@ internal sealed class NodeGauges
         AddArchive();
         meter.CreateObservableGauge(
             "recoverkv.certificate.expiry.timestamp", ObserveCertificate, "s",
-            "When this node's certificate expires, in Unix time.");
+            "When the first of this node's certificates expires, in Unix time.");
     }
 
     /// <summary>Null if the replica has not responded.</summary>
@@ -145,7 +145,9 @@ internal sealed class NodeGauges
                 : Array.Empty<Measurement<double>>(),
             unit, description);
 
-    private IEnumerable<Measurement<long>> ObserveCertificate() => _node.Current?.CertificateExpiry is { } expiry
+    private IEnumerable<Measurement<long>> ObserveCertificate() =>
+        new[] { _node.Current?.CertificateExpiry, _node.EtcdCredentials?.Current.Certificate?.NotAfter }.Min()
+            is { } expiry
         ? [new Measurement<long>(expiry.ToUnixTimeSeconds())]
         : [];
 

@@ -41,9 +41,14 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>The memory that the calls of all fronts may hold.</summary>
     public CallBudget Budget { get; } = new(settings.Memory);
 
-    /// <summary>The certificates of the node and all its fronts; null without TLS.</summary>
+    /// <summary>The certificates of the node and its fronts; null without TLS.</summary>
     /// <exception cref="InvalidSettingsException">A file is invalid when they are first needed.</exception>
     public NodeCredentials? Credentials => field ??= NodeCredentials.Of(Settings);
+
+    /// <summary>Those of etcd's port, if it has its own.</summary>
+    /// <exception cref="InvalidSettingsException">A file is invalid when they are first needed.</exception>
+    public NodeCredentials? EtcdCredentials => field ??=
+        Settings.Etcd is { Enabled: true, OwnTls: { } own } ? new NodeCredentials(own, Settings.Self.Node.Name) : null;
 
     /// <summary>Sends requests to this node's replica.</summary>
     public GatewayLink Gateway => LazyInitializer.EnsureInitialized(ref field, () => new GatewayLink(this));

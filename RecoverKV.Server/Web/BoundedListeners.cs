@@ -11,27 +11,33 @@ namespace RecoverKV.Server.Web;
 
 /// <summary>Accepts a connection only if the port has a place for it, and the process a file descriptor beside those
 /// that are kept for files and nodes. Kestrel by itself accepts all connections first, and counts them later.</summary>
-internal sealed class BoundedListeners(SilentConnections silent) : IConnectionListenerFactory
+/// <param name="silent">The connections of the port.</param>
+/// <param name="opening">See <see cref="WebPort.Opening"/>.</param>
+internal sealed class BoundedListeners(SilentConnections silent, Task opening) : IConnectionListenerFactory
 {
     private const int KeepAliveSeconds = 30;
 
     // What a connection receives before anybody reads it. The default is 1 MiB.
     private const int ReadBuffer = 64 * 1024;
 
-    private readonly SocketTransportFactory _inner = new(
+    /// <inheritdoc/>
+    public async ValueTask<IConnectionListener> BindAsync(
+        EndPoint endpoint, CancellationToken cancellationToken = default) =>
+        new Listener(
+            opening.IsCompleted
+                ? await TransportOf(Bind).BindAsync(endpoint, cancellationToken)
+                : new ReservedListener(endpoint, Bind, opening, socket => TransportOf(_ => socket)),
+            silent);
+
+    private static SocketTransportFactory TransportOf(Func<EndPoint, Socket> bind) => new(
         Options.Create(new SocketTransportOptions
         {
-            CreateBoundListenSocket = Bind,
+            CreateBoundListenSocket = bind,
             MaxReadBufferSize = ReadBuffer,
             // Saves two system calls per read, for 4 KiB per idle connection.
             WaitForDataBeforeAllocatingBuffer = false,
         }),
         NullLoggerFactory.Instance);
-
-    /// <inheritdoc/>
-    public async ValueTask<IConnectionListener> BindAsync(
-        EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await _inner.BindAsync(endpoint, cancellationToken), silent);
 
     // Accepted sockets inherit the keep-alive, which is that of etcd.
     private static Socket Bind(EndPoint endpoint)

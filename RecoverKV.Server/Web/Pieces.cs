@@ -43,48 +43,9 @@ internal static class Pieces
         }
     }
 
-    /// <summary>The pieces of Protobuf's JSON format.</summary>
-    public static IEnumerable<string> Json(IMessage message, JsonFormatter formatter)
-    {
-        var separator = "{ ";
-        foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
-        {
-            if (!IsSplit(message, field, out var values))
-            {
-                if (formatter.Format(Only(message, field))[1..^1].Trim() is not { Length: > 0 } text) continue;
-                yield return separator + text;
-            }
-            else
-            {
-                var before = $"{separator}\"{field.Name}\": {(field.IsRepeated ? "[ " : "")}";
-                foreach (var value in values)
-                {
-                    yield return before;
-                    foreach (var piece in JsonOf(value, formatter)) yield return piece;
-                    before = ", ";
-                }
-
-                if (field.IsRepeated) yield return " ]";
-            }
-
-            separator = ", ";
-        }
-
-        yield return " }";
-    }
-
     /// <summary>The pieces as UTF-8.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Utf8(IEnumerable<string> pieces) =>
         pieces.Select(static piece => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(piece));
-
-    private static IEnumerable<string> JsonOf(object value, JsonFormatter formatter) => value switch
-    {
-        ByteString bytes => Enumerable.Range(0, (bytes.Length + Size - 1) / Size)
-            .Select(i => Convert.ToBase64String(bytes.Span[(i * Size)..Math.Min(bytes.Length, (i + 1) * Size)]))
-            .Prepend("\"").Append("\""),
-        IMessage large when large.CalculateSize() > Size => Json(large, formatter),
-        _ => [formatter.Format((IMessage)value)],
-    };
 
     // Whether the field has messages or bytes, which are encoded one by one.
     private static bool IsSplit(IMessage message, FieldDescriptor field, out IEnumerable values)

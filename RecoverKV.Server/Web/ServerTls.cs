@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +11,7 @@ using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Server.Web;
 
-/// <summary>TLS for a Kestrel port, with the certificates and the client check of the node's own port.</summary>
+/// <summary>TLS for a Kestrel port, which checks clients as the node's own port does.</summary>
 internal static class ServerTls
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
@@ -27,26 +28,37 @@ internal static class ServerTls
     public static void Use(ListenOptions listen, WebPort port, NodeCredentials credentials)
     {
         var needsCertificate = credentials.ClientsNeedCertificates && !port.ChecksCertificates;
-        var warnings = new RateLimitedLog(port.Log);
+        var (warnings, block) = (new RateLimitedLog(port.Log), credentials.Settings.Path);
         listen.KestrelServerOptions.ApplicationServices = Services.Value;
         // Kestrel adds the port's protocols to the options.
         listen.UseHttps(
             new TlsHandshakeCallbackOptions { HandshakeTimeout = HandshakeTimeout, OnConnection = Options });
+        if (!port.HasCertificateUsers)
+        {
+            listen.Use(next => connection =>
+            {
+                connection.Features.Set<ITlsConnectionFeature>(new TlsConnectionFeature());
+                return next(connection);
+            });
+        }
 
         ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
         {
             var current = credentials.Current;
-            return ValueTask.FromResult(current.ServerOptions((_, certificate, chain, _) =>
+            var options = current.ServerOptions((_, certificate, chain, _) =>
             {
                 var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
                     : needsCertificate
-                        ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
+                        ? $"it presented no certificate, but {block}.client-certificates requires one"
                     : null;
                 var from = handshake.Connection.RemoteEndPoint;
                 if (objection is not null)
                     warnings.Add(LogEvents.ConnectionRejected, $"rejected a client at {from}: {objection}");
                 return objection is null;
-            }));
+            });
+            if (!credentials.Settings.ChecksClients)
+                (options.ClientCertificateRequired, options.RemoteCertificateValidationCallback) = (false, null);
+            return ValueTask.FromResult(options);
         }
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
@@ -14,6 +15,9 @@ namespace RecoverKV.Server.Web;
 /// <param name="Log">Receives warnings.</param>
 internal sealed record WebPort(string Name, string Host, int Port, string Remedy, Action<LoggedEvent> Log)
 {
+    /// <summary>Where it listens. By default, that is <see cref="Host"/> and <see cref="Port"/>.</summary>
+    public IReadOnlyList<ListenUrl> Addresses { get => field ?? [new(Host, Port, Credentials is not null)]; init; }
+
     /// <summary>Resolves <see cref="Host"/>.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;
 
@@ -32,12 +36,18 @@ internal sealed record WebPort(string Name, string Host, int Port, string Remedy
     /// <summary>The port's certificates; null for a port without TLS.</summary>
     public NodeCredentials? Credentials { get; init; }
 
+    /// <summary>Whether the front sees a client's certificate. If not, the certificate only admits it.</summary>
+    public bool HasCertificateUsers { get; init; } = true;
+
     /// <summary>Whether the front requires client certificates request by request, so that the handshake does not. A
     /// certificate that is presented must be valid in any case.</summary>
     public bool ChecksCertificates { get; init; }
 
     /// <summary>Whether a new HTTP/2 connection must wait, because gRPC's balancers use every open one.</summary>
     public Func<bool> HoldsConnections { get; init; } = static () => false;
+
+    /// <summary>Until this completes, the addresses are reserved, and refuse connections.</summary>
+    public Task Opening { get; init; } = Task.CompletedTask;
 
     /// <summary>Sets the front's other limits and options.</summary>
     public Action<KestrelServerOptions> Configure { get; init; } = static _ => { };

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 
@@ -37,20 +38,15 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
             port.Configure(options);
             options.ConfigureEndpointDefaults(
                 listen => listen.Use(next => connection => application.RunAsync(connection, next)));
-            // Some clients resolve localhost to ::1 first.
-            if (port.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
-                options.ListenLocalhost(port.Port, Listen);
-            else
-                foreach (var address in await ListenAddresses.OfAsync(port.Host, port.Resolver))
-                    options.Listen(new IPEndPoint(address, port.Port), Listen);
+            foreach (var url in port.Addresses) await AddAsync(options, url);
             _kestrel = new KestrelServer(
-                Options.Create(options), new BoundedListeners(_connections), NullLoggerFactory.Instance);
+                Options.Create(options), new BoundedListeners(_connections, port.Opening), NullLoggerFactory.Instance);
             await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
             await front.DisposeAsync();
-            var place = FormattableString.Invariant($"{port.Host}:{port.Port}");
+            var place = string.Join(" or ", port.Addresses.Select(url => url.Endpoint));
             throw new NodeFailedException(e.InnerException is AddressInUseException
                 ? $"{place} is in use: stop the process that listens on it, or choose another {port.Remedy}"
                 : $"{port.Name} cannot listen on {place}: {FailureText.Cause(e)}");
@@ -72,14 +68,24 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
         _kestrel?.Dispose();
     }
 
-    private void Listen(ListenOptions listen)
+    private async Task AddAsync(KestrelServerOptions options, ListenUrl url)
+    {
+        // Some clients resolve localhost to ::1 first.
+        if (url.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
+            options.ListenLocalhost(url.Port, listen => Listen(listen, url.Tls));
+        else
+            foreach (var address in await ListenAddresses.OfAsync(url.Host, port.Resolver))
+                options.Listen(new IPEndPoint(address, url.Port), listen => Listen(listen, url.Tls));
+    }
+
+    private void Listen(ListenOptions listen, bool hasTls)
     {
         listen.Protocols = port.Protocols;
         listen.Use(next => connection => _connections.RunAsync(connection, next));
         listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
-        if (port.Credentials is { } credentials)
+        if (hasTls)
         {
-            ServerTls.Use(listen, port, credentials);
+            ServerTls.Use(listen, port, port.Credentials!);
             listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
         }
         else if (port.Protocols == HttpProtocols.Http1AndHttp2)

@@ -36,6 +36,12 @@ internal sealed class KeySpace
     /// <summary>A sum over all keys; see <see cref="KeyValueState.Digest"/>.</summary>
     public ulong Digest { get; private set; }
 
+    /// <summary>How many keys this process has put, for the metrics.</summary>
+    public long Puts { get; private set; }
+
+    /// <summary>How many it has deleted.</summary>
+    public long Deletes { get; private set; }
+
     /// <summary>Stores a value.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">Its value.</param>
@@ -44,6 +50,7 @@ internal sealed class KeySpace
     /// <param name="lease">The lease to attach the key to, which must exist; 0 for none.</param>
     public void Put(Key key, ReadOnlySpan<byte> value, long uid, long revision, long lease = 0)
     {
+        Puts++;
         var fields = new RecordFields(uid, revision, revision, 1, lease);
         var slot = _keys.Find(key);
         if (slot >= 0)
@@ -72,6 +79,7 @@ internal sealed class KeySpace
     /// <summary>Removes the key at a slot.</summary>
     public void Delete(int slot, long revision)
     {
+        Deletes++;
         Changed.Deleting(slot);
         var before = _keys.Record(slot);
         Digest -= DigestOf(before);

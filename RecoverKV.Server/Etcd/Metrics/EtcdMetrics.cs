@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd.Metrics;
 
@@ -16,13 +18,12 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
     public async Task<string> CollectAsync()
     {
         var text = new MetricsText();
-        text.Gauge("process_resident_memory_bytes", Environment.WorkingSet);
-        text.Counter("process_cpu_seconds_total", Environment.CpuUsage.TotalTime.TotalSeconds);
+        AddProcess(text);
         AddCalls(text);
         // A spare is no member, and does not lack a leader.
         if (node.IsOutside && node.Settings.Pool.IsSpare) return text.ToString();
         AddReplica(text, node.IsRunning ? await node.Gateway.StatusAsync() : null);
-        if (node.View is { } view) AddPeers(text, view);
+        if (node.View is { } view) AddMembers(text, view);
         return text.ToString();
     }
 
@@ -44,8 +45,28 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
             $"grpc_code=\"{(code == StatusCode.Cancelled ? "Canceled" : code)}\",{LabelsOf(method)}",
             method.Calls.Handled(code)));
 
+    private long Started(string method) =>
+        methods.Single(one => one.Name == $"etcdserverpb.{method}").Calls.Started;
+
+    private void AddProcess(MetricsText text)
+    {
+        using var process = Process.GetCurrentProcess();
+        text.Gauge("process_resident_memory_bytes", Environment.WorkingSet);
+        text.Counter("process_cpu_seconds_total", Environment.CpuUsage.TotalTime.TotalSeconds);
+        text.Gauge("process_start_time_seconds", new DateTimeOffset(process.StartTime).ToUnixTimeSeconds());
+        text.Gauge("process_open_fds", process.HandleCount);
+        text.Gauge("process_max_fds", SilentConnections.Files.Limit);
+        text.Info("etcd_server_version", "server_version", node.Settings.Etcd.Version.ToString());
+        text.Info("etcd_cluster_version", "cluster_version", node.Settings.Etcd.Version.ToString(2));
+    }
+
     private void AddCalls(MetricsText text)
     {
+        text.Counter("etcd_mvcc_range_total", Started("KV/Range") + Started("KV/RangeStream"));
+        text.Counter("etcd_mvcc_txn_total", Started("KV/Txn"));
+        text.Gauge(
+            "etcd_debugging_mvcc_watch_stream_total",
+            methods.Single(method => method.Kind == RequestKind.Watch).Calls.InFlight);
         text.Counters("grpc_server_started_total", methods.Select(method => (LabelsOf(method), method.Calls.Started)));
         text.Counters("grpc_server_handled_total", methods.SelectMany(Handled));
         // Waiting for a lock is not slowness.
@@ -66,6 +87,8 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
             "etcd_server_proposals_pending",
             methods.Where(method => method.Kind == RequestKind.Write).Sum(method => method.Calls.InFlight));
         text.Histograms("etcd_disk_wal_fsync_duration_seconds", ("", node.Metrics.JournalSyncs));
+        text.Counter("etcd_mvcc_put_total", node.Progress?.Changes.Puts ?? 0);
+        text.Counter("etcd_mvcc_delete_total", node.Progress?.Changes.Deletes ?? 0);
         if (status?.Figures is not { } figures) return;
         text.Gauge("etcd_server_proposals_committed_total", status.CommittedUid);
         text.Gauge("etcd_server_proposals_applied_total", status.AppliedUid);
@@ -77,8 +100,14 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
         text.Gauge("etcd_debugging_mvcc_watcher_total", figures.Watches);
     }
 
-    private void AddPeers(MetricsText text, ClusterView view)
+    private void AddMembers(MetricsText text, ClusterView view)
     {
+        if (view.AllNodes.FirstOrDefault(one => one.Node == node.Settings.Self.Node.Name) is { } self)
+        {
+            text.Info("etcd_server_id", "server_id", $"{Backend.MemberId(self):x}");
+            text.Gauge("etcd_server_is_learner", view.Learners.Contains(self));
+        }
+
         text.Counters("etcd_network_peer_sent_bytes_total", Each("To", peer => peer.Traffic.Sent));
         text.Counters("etcd_network_peer_received_bytes_total", Each("From", peer => peer.Traffic.Received));
         text.Counters("etcd_network_peer_sent_failures_total", Each("To", peer => peer.Failures));

@@ -19,6 +19,13 @@ internal sealed class MetricsText
 
     public void Gauge(string name, bool isSet) => Gauge(name, isSet ? 1 : 0);
 
+    /// <summary>A series whose information is in its label.</summary>
+    public void Info(string name, string label, string value)
+    {
+        Declare(name, "gauge");
+        Add(name, $"{label}=\"{value}\"", 1);
+    }
+
     public void Counter(string name, double value)
     {
         Declare(name, "counter");

@@ -10,11 +10,12 @@ internal sealed class EtcdMethods
     private const string Core = "etcdserverpb";
 
     private readonly Admission _admission;
+    private readonly AccessRule _statusRule;
     private readonly List<EtcdMethod> _all = [];
 
     public EtcdMethods(Backend backend, RangeReader reader, MaintenanceService maintenance, Admission admission)
     {
-        _admission = admission;
+        (_admission, _statusRule) = (admission, backend.Settings.Etcd.StatusNeedsLogin ? User : Open);
         var (kv, leases) = (new KvService(backend, reader), new LeaseService(backend));
         var (members, concurrency) = (new MemberService(backend), new ConcurrencyService(backend, reader, kv, leases));
         AddKeys(kv);
@@ -69,7 +70,7 @@ internal sealed class EtcdMethods
     {
         const string service = $"{Core}.Cluster";
         Add<Api.MemberListRequest, Api.MemberListResponse>(
-            $"{service}/MemberList", ["cluster/member/list"], Open, members.ListAsync);
+            $"{service}/MemberList", ["cluster/member/list"], _statusRule, members.ListAsync);
         Add<Api.MemberAddRequest, Api.MemberAddResponse>(
             $"{service}/MemberAdd", ["cluster/member/add"], Root, members.AddAsync);
         Add<Api.MemberRemoveRequest, Api.MemberRemoveResponse>(
@@ -84,7 +85,7 @@ internal sealed class EtcdMethods
     {
         const string service = $"{Core}.Maintenance";
         Add<Api.StatusRequest, Api.StatusResponse>(
-            $"{service}/Status", ["maintenance/status"], Open, maintenance.StatusAsync);
+            $"{service}/Status", ["maintenance/status"], _statusRule, maintenance.StatusAsync);
         Add<Api.AlarmRequest, Api.AlarmResponse>(
             $"{service}/Alarm", ["maintenance/alarm"], User, maintenance.AlarmAsync);
         Add<Api.DefragmentRequest, Api.DefragmentResponse>(

@@ -59,8 +59,8 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
         var failure = await FailureAsync(
             isLocal ? ReadConsistency.Stale : ReadConsistency.Linearizable, http.RequestAborted);
         http.Response.StatusCode = failure is null ? 200 : 503;
-        var health = new JsonObject { ["health"] = failure is null ? "true" : "false", ["reason"] = failure ?? "" };
-        await JsonCall.WriteAsync(http, health.ToJsonString());
+        var (health, reason) = (failure is null ? "true" : "false", GatewayJson.Quote(failure ?? ""));
+        await JsonCall.WriteAsync(http, $"{{\"health\":\"{health}\",\"reason\":{reason}}}");
     }
 
     private static void AddProbes(Routes routes, string path, params Check[] checks)

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
@@ -21,8 +21,6 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
     private const int MemoryPerByte = 10;
 
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
-    private static readonly JsonFormatter Formatter =
-        new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     /// <summary>Sends JSON text at once.</summary>
     public static Task WriteAsync(HttpContext http, string json)
@@ -44,14 +42,8 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
     public override Task EndAsync(Status status)
     {
         if (status.StatusCode == StatusCode.OK) return Task.CompletedTask;
-        var error = new JsonObject
-        {
-            ["error"] = status.Detail,
-            ["code"] = (int)status.StatusCode,
-            ["message"] = status.Detail,
-        };
-        if (Http.Response.HasStarted) return WriteAsync(Http, $"{{\"error\":{error.ToJsonString()}}}\n");
-        Http.Response.StatusCode = status.StatusCode switch
+        var (code, message) = ((int)status.StatusCode, GatewayJson.Quote(status.Detail));
+        var httpCode = status.StatusCode switch
         {
             StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.FailedPrecondition => 400,
             StatusCode.Unauthenticated => 401,
@@ -62,7 +54,17 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
             StatusCode.Unavailable => 503,
             _ => 500,
         };
-        return WriteAsync(Http, error.ToJsonString());
+        if (Http.Response.HasStarted)
+        {
+            // The first four fields are those of etcd 3.5.
+            return WriteAsync(
+                Http,
+                $"{{\"error\":{{\"grpc_code\":{code},\"http_code\":{httpCode},\"message\":{message},\"http_status\":"
+                + $"\"{ReasonPhrases.GetReasonPhrase(httpCode)}\",\"code\":{code},\"error\":{message}}}}}\n");
+        }
+
+        Http.Response.StatusCode = httpCode;
+        return WriteAsync(Http, $"{{\"error\":{message},\"code\":{code},\"message\":{message}}}");
     }
 
     /// <inheritdoc/>
@@ -113,11 +115,9 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
     private Task WriteAsync(IMessage response, string before, string after)
     {
         if (!Http.Response.HasStarted) Http.Response.ContentType = "application/json";
-        var size = response.CalculateSize();
-        if (size > CallBudget.Small)
-            return SendLargeAsync(
-                response, size, Pieces.Utf8(Pieces.Json(response, Formatter).Prepend(before).Append(after)));
-        Encoding.UTF8.GetBytes(before + Formatter.Format(response) + after, Http.Response.BodyWriter);
+        var (size, pieces) = (response.CalculateSize(), GatewayJson.Of(response, before, after));
+        if (size > CallBudget.Small) return SendLargeAsync(response, size, Pieces.Utf8(pieces));
+        Encoding.UTF8.GetBytes(string.Concat(pieces), Http.Response.BodyWriter);
         return FlushAsync(TimeSpan.MaxValue);
     }
 }

@@ -46,8 +46,12 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     }
 
     public async Task<Api.ResignResponse> ResignAsync(
-        Caller caller, Api.ResignRequest request, CancellationToken cancellation) =>
-        new() { Header = (await WithdrawAsync(caller, Required(request.Leader), cancellation)).Header };
+        Caller caller, Api.ResignRequest request, CancellationToken cancellation)
+    {
+        var leader = Required(request.Leader);
+        var delete = new Api.RequestOp { RequestDeleteRange = new() { Key = leader.Key } };
+        return new() { Header = (await IfStillThereAsync(caller, leader, delete, cancellation)).Header };
+    }
 
     public async Task<Api.LeaderResponse> LeaderAsync(
         Caller caller, Api.LeaderRequest request, CancellationToken cancellation)
@@ -112,25 +116,51 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, waiting.Token);
             }
         }
-        catch (Exception e) when (e is RpcException { StatusCode: StatusCode.Unavailable } or OperationCanceledException
-            && !cancellation.IsCancellationRequested && (backend.HasMoved || backend.Stopping.IsCancellationRequested))
+        catch (Exception e) when (e is OperationCanceledException or RpcException)
         {
-            // The call is repeated at another replica, where the same lease keeps its place.
-            if (!namesLease) await WithdrawAsync(caller, own, CancellationToken.None);
-            throw EtcdErrors.Stopped;
-        }
-        catch (Exception e) when (e is OperationCanceledException or RpcException && backend.IsFollowing)
-        {
-            // The caller does not know its key, so that would block the others for as long as its lease lives. A node
-            // that is cut off leaves the key, which the caller may be using again at another node.
-            await ((Task)WithdrawAsync(caller, own, CancellationToken.None))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var isStopped = e is RpcException { StatusCode: StatusCode.Unavailable } or OperationCanceledException
+                && !cancellation.IsCancellationRequested
+                && (backend.HasMoved || backend.Stopping.IsCancellationRequested);
+            // After a move, the node that has accepted the call repeats it, and the same lease keeps its place.
+            if (!(isStopped && backend.HasMoved && namesLease))
+            {
+                var leaving = LeaveQueueAsync(key, put.Header.Revision);
+                if (backend.IsFollowing)
+                    await leaving.WaitAsync(Backend.RequestTimeout, CancellationToken.None)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (isStopped) throw EtcdErrors.Stopped;
             throw;
         }
     }
 
-    private Task<Api.TxnResponse> WithdrawAsync(Caller caller, Api.LeaderKey leader, CancellationToken cancellation) =>
-        IfStillThereAsync(caller, leader, new() { RequestDeleteRange = new() { Key = leader.Key } }, cancellation);
+    // The caller of a failed call does not know its key, which would block the others for as long as the lease lives.
+    // The node deletes it with its own rights, because the caller may have lost them. A node that is cut off does so
+    // when it is back. A repeated call has put the key again, and keeps it.
+    private async Task LeaveQueueAsync(ByteString key, long putAt)
+    {
+        var isUnchanged = new Api.Compare
+        {
+            Key = key,
+            Target = Api.Compare.Types.CompareTarget.Mod,
+            ModRevision = putAt,
+        };
+        var delete = new Api.RequestOp { RequestDeleteRange = new() { Key = key } };
+        do
+        {
+            try
+            {
+                await kv.TxnAsync(backend.Itself, new() { Compare = { isUnchanged }, Success = { delete } }, default);
+                return;
+            }
+            catch (RpcException)
+            {
+                await Task.Delay(5 * Backend.RetryPause);
+            }
+        }
+        while (!backend.Stopping.IsCancellationRequested && !backend.Removed.IsCancellationRequested);
+    }
 
     private Task<Api.TxnResponse> IfStillThereAsync(
         Caller caller, Api.LeaderKey leader, Api.RequestOp operation, CancellationToken cancellation)

@@ -228,7 +228,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     private async Task<bool> TryForwardAsync(
         SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)
     {
-        var stop = IsStream(http.Request.Path.Value!) ? _draining.Token : default;
+        var stop = IsStream(http.Request.Path.Value!) || WaitingCall.Is(http) ? _draining.Token : default;
         bool isFull;
         lock (_gate) isFull = ++route.Calls > host.Settings.Memory.ForQuota(space.Quota).Calls;
         try

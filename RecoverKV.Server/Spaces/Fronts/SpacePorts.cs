@@ -54,9 +54,11 @@ internal sealed class SpacePorts : IAsyncDisposable
     private async Task OpenAsync(SpaceRecord space)
     {
         var log = _log.ForSpace(space.Name).For("etcd API");
+        var etcd = _host.Settings.Etcd;
+        var port = Math.Min(space.EtcdPort + etcd.SpacePortOffset, ushort.MaxValue);
         var server = new WebServer(EtcdApi.PortOf(_host.Default, log) with
         {
-            Port = Math.Min(space.EtcdPort + _host.Settings.Etcd.SpacePortOffset, ushort.MaxValue),
+            Addresses = [.. etcd.Listen.Where(url => url.Port == etcd.Port).Select(url => url with { Port = port })],
             Remedy = $"port with `recoverkv space set {space.Name} --etcd-port`",
             OnConnection = (connection, next) => _calls.TryClaim(space.Name, connection.Features, isOwnPort: true)
                 ? HalfClose.RunAsync(connection, next)

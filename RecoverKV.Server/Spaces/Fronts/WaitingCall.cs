@@ -29,8 +29,8 @@ internal static class WaitingCall
         return true;
     }
 
-    /// <summary>Wraps the handler of a port. A node that stops refuses the streams of these calls, which gRPC's
-    /// clients then repeat at another endpoint.</summary>
+    /// <summary>Wraps the handler of a port. A node that stops ends these calls in such a way that their clients
+    /// repeat them at another endpoint.</summary>
     public static RequestDelegate ElsewhereWhenDraining(NodeStore node, RequestDelegate serve)
     {
         return http => Is(http) ? ServeAsync(http) : serve(http);
@@ -39,13 +39,19 @@ internal static class WaitingCall
         {
             const int refusedStream = 7;
             await serve(http);
-            if (node.IsDraining && WasStopped(http)) http.Features.Get<IHttpResetFeature>()?.Reset(refusedStream);
+            if (!node.IsDraining || !(WasStopped(http) || EndedWith(http, NodeStore.ShuttingDown))) return;
+            // gRPC repeats a refused stream only once. etcd's Go client repeats any call that fails with this text.
+            if (http.Request.Headers.ContainsKey("client-api-version"))
+                http.Response.Headers.GrpcMessage = Uri.EscapeDataString("there is no connection available");
+            else http.Features.Get<IHttpResetFeature>()?.Reset(refusedStream);
         }
     }
 
-    private static bool Is(HttpContext http) =>
+    public static bool Is(HttpContext http) =>
         http.Request.Path.Value is "/v3lockpb.Lock/Lock" or "/v3electionpb.Election/Campaign";
 
-    private static bool WasStopped(HttpContext http) => !http.Response.HasStarted
-        && Uri.UnescapeDataString(http.Response.Headers.GrpcMessage.ToString()) == EtcdErrors.Stopped.Status.Detail;
+    private static bool WasStopped(HttpContext http) => EndedWith(http, EtcdErrors.Stopped.Status.Detail);
+
+    private static bool EndedWith(HttpContext http, string message) =>
+        !http.Response.HasStarted && Uri.UnescapeDataString(http.Response.Headers.GrpcMessage.ToString()) == message;
 }

@@ -21,7 +21,8 @@ internal sealed class NodeReporter(SpaceHost host)
         if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
         (bool IsOpen, int Port)[] ports =
         [
-            (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),
+            (true, settings.BindPort),
+            .. settings.Etcd.Listen.Concat(settings.Etcd.MetricsListen).Select(at => (settings.Etcd.Enabled, at.Port)),
             (settings.Http.Enabled, settings.Http.Port), (settings.Grpc.Enabled, settings.Grpc.Port),
             (settings.ActorApi.Enabled, settings.ActorApi.Port),
         ];

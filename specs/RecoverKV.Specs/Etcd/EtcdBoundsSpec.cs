@@ -188,7 +188,9 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
         var formatter = new JsonFormatter(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
         Assert.Equal(message.ToByteArray(), Server.Web.Pieces.Binary(message).SelectMany(piece => piece.ToArray()));
-        Assert.Equal(formatter.Format(message), string.Concat(Server.Web.Pieces.Json(message, formatter)));
+        var pieces = Server.Etcd.GatewayJson.Of(message).ToList();
+        Assert.Equal(formatter.Format(message).Replace(" ", "", StringComparison.Ordinal), string.Concat(pieces));
+        Assert.All(pieces, piece => Assert.InRange(piece.Length, 1, 3 * Server.Web.Pieces.Size));
     }
 
     [Fact]

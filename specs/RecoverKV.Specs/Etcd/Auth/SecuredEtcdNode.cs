@@ -12,9 +12,11 @@ public sealed class SecuredEtcdNode : IAsyncLifetime
 
     internal EtcdClient Root { get; private set; } = null!;
 
+    internal string Settings { get; init; } = "";
+
     public async Task InitializeAsync()
     {
-        Node = await EtcdNode.StartAsync();
+        Node = await EtcdNode.StartAsync(Settings);
         await AddUserAsync("root");
         await ChangeAsync(new(AccessAction.Enable));
         Root = await LoginAsync("root");
