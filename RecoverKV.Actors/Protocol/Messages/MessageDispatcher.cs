@@ -32,6 +32,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.LookUp lookUp: _leadership.OnLookUp(lookUp); return;
             case SequencerOutput.Suspended suspended: _leadership.OnSuspended(suspended); return;
             case SequencerOutput.DiskTooTight: parts.Quota.WriteDidNotFit(); return;
+            case SequencerOutput.HistoryTooLarge: parts.Upkeep.OnHistoryTooLarge(); return;
             case SequencerOutput.Resigned: parts.Election.SequencerEnded(); return;
         }
 

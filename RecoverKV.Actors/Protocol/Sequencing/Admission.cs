@@ -84,6 +84,8 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
                 context.Refuse(caller, request, status, reason);
                 if (conditions.Status.Space.IsDiskTooTight(space))
                     context.TellReplica(new SequencerOutput.DiskTooTight(conditions.Epoch));
+                if (reason == SpaceReport.WaitsForHistory)
+                    context.TellReplica(new SequencerOutput.HistoryTooLarge(conditions.Epoch));
             }
         }
     }

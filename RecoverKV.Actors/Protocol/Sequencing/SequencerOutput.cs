@@ -51,6 +51,9 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <summary>A write was refused because this node's disk has too little space for it.</summary>
     public sealed record DiskTooTight(Epoch Epoch) : SequencerOutput(Epoch);
 
+    /// <summary>A write waits because the key history takes its space.</summary>
+    public sealed record HistoryTooLarge(Epoch Epoch) : SequencerOutput(Epoch);
+
     /// <summary>R11: some replica's data differs, and this is what a majority has.</summary>
     public sealed record DigestAgreed(Epoch Epoch, DataMark Mark) : SequencerOutput(Epoch);
 

@@ -34,6 +34,8 @@ internal readonly record struct SpaceReport(
     NodeId Node, StateUsage Usage, long MemoryQuota, long MaxCheckpoint, string? DiskFull, bool MayFreeDisk,
     long HistoryBesideQuota = long.MaxValue, long? Allowed = null)
 {
+    public const string WaitsForHistory = "waiting for the key history to be compacted";
+
     private long MaxMemory => Allowed ?? MemoryQuota;
 
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
@@ -52,7 +54,7 @@ internal readonly record struct SpaceReport(
         if (Shortage(reserved + space, others) is null)
         {
             return Usage.History - HistoryBesideQuota > MaxMemory - Usage.Memory - reserved - space
-                ? (WriteStatus.Busy, "waiting for the key history to be compacted")
+                ? (WriteStatus.Busy, WaitsForHistory)
                 : null;
         }
 

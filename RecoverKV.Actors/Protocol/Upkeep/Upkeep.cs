@@ -62,6 +62,9 @@ internal sealed class Upkeep(
         if (_clockEntry?.Number == number) AbandonClockEntry();
     }
 
+    /// <inheritdoc cref="SequencerOutput.HistoryTooLarge"/>
+    public void OnHistoryTooLarge() => machine.Compaction.EndGrace(context.Now);
+
     /// <summary>Time has passed.</summary>
     public void Tick()
     {

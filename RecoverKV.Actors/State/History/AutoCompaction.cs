@@ -29,7 +29,8 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
 
     private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
     private (TimeSpan RetryAt, long Revision) _proposed;
-    private (long Revision, TimeSpan Since) _largeRevision;
+    private (long Revision, TimeSpan Since, TimeSpan RetryAt) _largeRevision;
+    private TimeSpan _noGraceUntil;
 
     // The state at the last tick without a paused request, and the revision before the latest jump in size.
     private (long Revision, long Bytes) _previous;
@@ -45,6 +46,9 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
         _marks.Clear();
         _previous = (state.Revision, state.History.KeptBytes);
     }
+
+    /// <summary>A write waits for the space of the history, so a large revision is not kept for its readers.</summary>
+    public void EndGrace(TimeSpan now) => _noGraceUntil = now + RetryAfter;
 
     /// <summary>Frees some memory of compacted history, on any replica. Changes nothing that can be read.</summary>
     public void Sweep() => state.Sweep();
@@ -83,9 +87,10 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
         var revision = state.Revision;
         if (state.IsPaused || state.Compacted != revision || state.History.KeptBytes < LargeRevisionBytes) return false;
         if (keepFor == TimeSpan.MaxValue && state.History.KeptBytes <= maxBytes) return false;
-        if (_largeRevision.Revision != revision) _largeRevision = (revision, now);
-        if (now - _largeRevision.Since < LargeRevisionGrace) return false;
-        _largeRevision.Since = now;
+        if (_largeRevision.Revision != revision) _largeRevision = (revision, now, now);
+        var isDue = now - _largeRevision.Since >= LargeRevisionGrace || now < _noGraceUntil;
+        if (!isDue || now < _largeRevision.RetryAt) return false;
+        _largeRevision = (revision, now, now + RetryAfter);
         return true;
     }
 
@@ -101,7 +106,8 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
             _previous = (state.Revision, bytes);
         }
 
-        return now < _beforeJump.Until && bytes <= _beforeJump.MaxBytes ? _beforeJump.Revision : long.MaxValue;
+        var isSpared = now < _beforeJump.Until && bytes <= _beforeJump.MaxBytes && now >= _noGraceUntil;
+        return isSpared ? _beforeJump.Revision : long.MaxValue;
     }
 
     private long FirstRevisionToKeep(TimeSpan now, bool isDiskFull)
