@@ -2,7 +2,7 @@
 # Installs the node of this bundle on this machine and starts it. Run it as root.
 # Usage: install.sh [PACKAGE]    PACKAGE is the .deb or the .tar.gz of RecoverKV, unless that is installed already.
 # On a machine that has this node, it replaces only the certificates and the archive's secrets, which the node reloads
-# without a restart.
+# without a restart. A node that replaces a member of etcd starts only once it has its data.
 set -eu
 bundle=$(dirname "$0")
 etc=/etc/recoverkv
@@ -58,5 +58,29 @@ if [ -n "$archive" ]; then
   printf '[Service]\nReadWritePaths="-%s"\n' "$archive" > /etc/systemd/system/recoverkv.service.d/archive.conf
 fi
 systemctl daemon-reload
+
+# An ACL leaves the owner and the group of etcd's files to etcd, and outlasts a renewal that writes them in place.
+grant() {
+  runuser -u recoverkv -- test "-$1" "$2" && return
+  command -v setfacl > /dev/null || fail "the user recoverkv cannot read $2; install the package acl, or grant that"
+  setfacl -m "u:recoverkv:$1" "$2"
+}
+let_read() {
+  [ "$(dirname "$2")" = / ] || let_read x "$(dirname "$2")"
+  grant "$1" "$2"
+}
+if [ -f "$bundle/etcd-files" ]; then
+  while read -r file; do
+    [ -f "$file" ] || fail "this machine lacks $file, which etcd's settings name"
+    let_read r "$(realpath "$file")"
+    let_read r "$file"
+  done < "$bundle/etcd-files"
+  if [ ! -e /var/lib/recoverkv/identity ]; then
+    echo "$node is installed, and not started. Copy its restored data to /var/lib/recoverkv, and run this again."
+    echo "To join a cluster that runs already: systemctl enable --now recoverkv"
+    exit
+  fi
+  systemctl --quiet is-active recoverkv || chown -hR recoverkv:recoverkv /var/lib/recoverkv/
+fi
 systemctl enable --now recoverkv
 echo "$node is installed. Its log: journalctl -u recoverkv"

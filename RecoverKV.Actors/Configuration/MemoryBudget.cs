@@ -79,6 +79,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The budget whose <see cref="Quota"/> is this one.</summary>
     public MemoryBudget ForQuota(long quota) => this with { Limit = Math.Min(Limit, Base + quota / 2 * 5) };
 
+    /// <summary>The lowest valid limit whose <see cref="Quota"/> is at least this one.</summary>
+    public static long LimitFor(long quota) => Math.Max(2 * Base, Base + (quota + 1) / 2 * 5);
+
     /// <param name="read">The settings.</param>
     /// <param name="sharers">How many nodes share the machine.</param>
     /// <param name="frameSize">The largest message.</param>

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Configuration;
 
@@ -18,6 +19,14 @@ internal sealed record SizeLimits(int Key, int Value)
     private const string KeyPath = "limits.key", ValuePath = "limits.value";
 
     private static readonly SizeLimits SmallDefault = new(1024, 1024 * 1024);
+
+    /// <summary>The default frame size, doubled until a value of this length fits; null if no frame holds it.</summary>
+    public static int? FrameFor(long valueBytes)
+    {
+        for (var size = 4 * 1024 * 1024; size <= ClientLimits.FrameBytesMost; size *= 2)
+            if (RequestLimits.LongestValue(size, Default.Key) >= valueBytes) return size;
+        return null;
+    }
 
     /// <summary>The limits of a new cluster, and of one with the small defaults. A new cluster has those too if its own
     /// defaults do not fit in the frame.</summary>

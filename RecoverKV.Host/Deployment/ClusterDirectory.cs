@@ -15,7 +15,7 @@ internal sealed class ClusterDirectory(string path, int days)
     /// <summary>The subdirectories that are not bundles of nodes.</summary>
     public const string Admin = "admin", Prometheus = "prometheus";
 
-    private const string SharedSettings = "settings.conf", Script = "install.sh";
+    private const string SharedSettings = "settings.conf", Script = "install.sh", EtcdFiles = "etcd-files";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>The administrator's profile. It is written last, so it marks a complete directory.</summary>
@@ -26,6 +26,10 @@ internal sealed class ClusterDirectory(string path, int days)
 
     /// <summary>Whether it describes a cluster already.</summary>
     public bool Exists => File.Exists(ProfileFile);
+
+    /// <summary>Whether its first nodes were made from etcd's settings.</summary>
+    public bool ReplacesEtcd => !Directory.Exists(PathOf(Prometheus))
+        && Directory.GetDirectories(path).Any(bundle => File.Exists(Path.Combine(bundle, EtcdFiles)));
 
     /// <summary>The user name of the administrator of the existing cluster.</summary>
     public string Administrator => Path.GetFileNameWithoutExtension(Profile.Load(ProfileFile).PathOf("cert")) ?? Admin;
@@ -42,6 +46,9 @@ internal sealed class ClusterDirectory(string path, int days)
     }
 
     private CertificateFolder Certificates => field ??= OpenCertificates();
+
+    /// <summary>Whether the directory needs this name for itself.</summary>
+    public static bool IsReserved(string name) => name.ToLowerInvariant() is Admin or Prometheus or "authority";
 
     /// <summary>The full path of one of its entries.</summary>
     public string PathOf(string name) => Path.Combine(path, name);
@@ -67,7 +74,11 @@ internal sealed class ClusterDirectory(string path, int days)
                   auth.initial-root = "", secret = "not used by this check"
                 }
                 """);
-            return NodeSettings.Load(withoutTls.WithFallback(NodeSettings.Parse(text)));
+            var config = withoutTls.WithFallback(NodeSettings.Parse(text));
+            // This stands in for the node's certificate, which an https URL would otherwise miss.
+            if (!config.HasPath("recoverkv.etcd.certificate"))
+                config = config.WithFallback("recoverkv.etcd { certificate = any, key = any, authority = any }");
+            return NodeSettings.Load(config);
         }
         catch (InvalidSettingsException e)
         {
@@ -99,16 +110,14 @@ internal sealed class ClusterDirectory(string path, int days)
         }
     }
 
-    /// <summary>Issues the certificates of the administrator and of Prometheus.</summary>
-    public void WriteClientCertificates(string administrator)
-    {
-        Certificates.Subdirectory(Prometheus).MakeClient(Prometheus, days);
-        Certificates.Subdirectory(Admin).MakeClient(administrator, days);
-    }
+    /// <summary>Tells the bundle's script that the node replaces a member of etcd, and which files it reads.</summary>
+    public void WriteEtcdFiles(Member node, IEnumerable<string> files) =>
+        Write(Path.Combine(path, node.Node.Name, EtcdFiles), string.Concat(files.Select(file => file + "\n")));
 
-    /// <summary>Writes the files that list the nodes.</summary>
-    public void WriteClientFiles(IReadOnlyList<NodeSettings> nodes, string administrator)
+    /// <summary>Writes the scrape job, and issues its certificate if that is due.</summary>
+    public void WritePrometheus(IReadOnlyList<NodeSettings> nodes, bool renews)
     {
+        if (renews) Certificates.Subdirectory(Prometheus).MakeClient(Prometheus, days);
         var targets = nodes.Where(node => node.Http.Enabled).Select(node => $"{node.Self.Host}:{node.Http.Port}");
         Write(PrometheusFile, $"""
             # Written by `recoverkv init`, again at each run. Paths are relative to this file.
@@ -123,6 +132,12 @@ internal sealed class ClusterDirectory(string path, int days)
                   - targets: {NodeFile.List(targets.Distinct())}
 
             """);
+    }
+
+    /// <summary>Writes the administrator's profile, and issues its certificate if that is due.</summary>
+    public void WriteProfile(IReadOnlyList<NodeSettings> nodes, string administrator, bool renews)
+    {
+        if (renews) Certificates.Subdirectory(Admin).MakeClient(administrator, days);
         Write(ProfileFile, $"""
             # Written by `recoverkv init`, again at each run. Paths are relative to this file.
             contact = {NodeFile.List(nodes.Select(node => node.Self.Endpoint).Distinct())}

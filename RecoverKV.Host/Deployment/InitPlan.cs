@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Deployment;
 
@@ -7,6 +8,7 @@ internal sealed class InitPlan
 {
     private readonly ClusterDirectory _directory;
     private readonly List<NodeSettings> _nodes;
+    private readonly IReadOnlyList<NodeFile> _named;
     private readonly string _administrator, _settings;
     private readonly bool _renewsClients;
 
@@ -21,7 +23,11 @@ internal sealed class InitPlan
         (_directory, _settings, IsNewCluster) = (directory, settings, !directory.Exists);
         _renewsClients = IsNewCluster || named.Count == 0;
         _nodes = IsNewCluster ? [] : directory.ReadNodes();
-        _administrator = IsNewCluster ? administrator ?? ClusterDirectory.Admin : directory.Administrator;
+        _named = named;
+        ReplacesEtcd = IsNewCluster ? named.Any(node => node.FromEtcd is not null) : directory.ReplacesEtcd;
+        // If etcd has authentication enabled, it has the user root.
+        _administrator = !IsNewCluster ? directory.Administrator
+            : administrator ?? (ReplacesEtcd ? Principal.Root : ClusterDirectory.Admin);
         if (administrator is not null && administrator != _administrator)
             throw new UsageException(
                 $"--admin: the cluster has the administrator \"{_administrator}\"; add others with `user add`");
@@ -42,9 +48,11 @@ internal sealed class InitPlan
         {
             if (running.Find(known => SameName(known, node.Self)) is { } known)
                 return (CheckKnown(known, node), null);
-            var text = IsNewCluster
-                ? node.ForFounder(named.Select(n => n.Self), _administrator)
-                : node.ForJoiner(running.Where(other => !other.IsWhere(node.Self))) + directory.Settings;
+            // Only a restore creates the cluster that replaces etcd. Its nodes never form an empty one.
+            var text = !IsNewCluster
+                ? node.ForJoiner(running.Where(other => !other.IsWhere(node.Self))) + directory.Settings
+                : ReplacesEtcd ? node.ForJoiner(named.Select(n => n.Self).Where(other => other != node.Self))
+                : node.ForFounder(named.Select(n => n.Self), _administrator);
             _nodes.Add(ClusterDirectory.Check(text + settings, node.Self.Node.Name));
             return (node.Self, text + settings);
         }
@@ -52,6 +60,13 @@ internal sealed class InitPlan
 
     /// <summary>Whether the directory had no cluster.</summary>
     public bool IsNewCluster { get; }
+
+    /// <summary>Whether the cluster was made from etcd's settings. It may have authentication disabled, so Prometheus
+    /// gets no certificate, and scrapes what it scraped from etcd.</summary>
+    public bool ReplacesEtcd { get; }
+
+    /// <summary>All nodes of the cluster.</summary>
+    public IEnumerable<Member> Nodes => _nodes.Select(node => node.Self);
 
     /// <summary>The nodes that get a certificate, each with its file if it is new.</summary>
     public List<(Member Node, string? NodeFile)> Bundles { get; }
@@ -63,10 +78,15 @@ internal sealed class InitPlan
     public void Write()
     {
         foreach (var (node, file) in Bundles)
+        {
             _directory.WriteBundle(node, file, _nodes.First(n => SameName(n.Self, node)).Etcd.SpaceDomain);
+            if (file is not null && _named.First(n => n.Self == node).FromEtcd is { } inherited)
+                _directory.WriteEtcdFiles(node, inherited.Files);
+        }
+
         if (IsNewCluster) _directory.Settings = _settings;
-        if (_renewsClients) _directory.WriteClientCertificates(_administrator);
-        _directory.WriteClientFiles(_nodes, _administrator);
+        if (!ReplacesEtcd) _directory.WritePrometheus(_nodes, _renewsClients);
+        _directory.WriteProfile(_nodes, _administrator, _renewsClients);
     }
 
     /// <summary>Names that differ only in case are one directory on some file systems.</summary>
@@ -89,7 +109,7 @@ internal sealed class InitPlan
     }
 
     private Member CheckKnown(Member known, NodeFile node) =>
-        known == node.Self && node is { Role: NodeRole.Member, Zone.Length: 0 }
+        known == node.Self && node is { Role: NodeRole.Member, Zone.Length: 0, FromEtcd: null }
             ? known
             : throw new UsageException(
                 $"{_directory.PathOf(known.Node.Name)} is the bundle of {known}; to renew its certificate, name it so "

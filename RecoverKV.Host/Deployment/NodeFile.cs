@@ -11,6 +11,11 @@ internal enum NodeRole
     Observer,
 }
 
+/// <summary>What a node takes over from a member of etcd.</summary>
+/// <param name="Settings">Lines of HOCON, below <c>recoverkv</c>.</param>
+/// <param name="Files">The certificates and the key, on the node's machine.</param>
+internal sealed record EtcdInheritance(IReadOnlyList<string> Settings, IReadOnlyList<string> Files);
+
 /// <summary>The configuration file in a node's bundle.</summary>
 /// <param name="Self">The node.</param>
 /// <param name="Role">What it is.</param>
@@ -23,11 +28,24 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
     /// <summary>Where the bundle's script installs it, with the certificates.</summary>
     public const string InstallDirectory = "/etc/recoverkv";
 
+    /// <summary>Null unless the node replaces a member of etcd.</summary>
+    public EtcdInheritance? FromEtcd { get; init; }
+
     // A host name often resolves to loopback on its own machine, and a public address may be on no interface.
     // A name may have addresses of either family, and [::] takes both.
     private string ListenHost => Hosts.IsLoopback(Self.Host) ? Self.Host
         : Uri.CheckHostName(Self.Host) == UriHostNameType.IPv4 ? "0.0.0.0"
         : "[::]";
+
+    private string Ports => FromEtcd is not null
+        ? string.Join("\n  ", FromEtcd.Settings.Prepend("  # These settings are those of the member of etcd."))
+        : $$"""
+          # Each of these ports uses TLS, and needs a client certificate for anything but the probes.
+          bind.host = "{{ListenHost}}"
+          etcd { enabled = on, host = "{{ListenHost}}" }
+          http { enabled = on, host = "{{ListenHost}}", console = read-only }
+          http.metrics-clients = [{{ClusterDirectory.Prometheus}}]
+        """;
 
     /// <summary>The text for a node that forms a new cluster.</summary>
     public string ForFounder(IEnumerable<Member> members, string administrator) => Text($"""
@@ -64,11 +82,7 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
             authority = "{{InstallDirectory}}/authority.pem"
           }
 
-          # Each of these ports uses TLS, and needs a client certificate for anything but the probes.
-          bind.host = "{{ListenHost}}"
-          etcd { enabled = on, host = "{{ListenHost}}" }
-          http { enabled = on, host = "{{ListenHost}}", console = read-only }
-          http.metrics-clients = [{{ClusterDirectory.Prometheus}}]
+        {{Ports}}
         }
 
         """.ReplaceLineEndings("\n");

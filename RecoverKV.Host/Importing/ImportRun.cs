@@ -115,8 +115,9 @@ internal sealed class ImportRun(
         });
         if (!copied.Access.IsEmpty)
             Report(
-                "warning: the new cluster has authentication disabled, so every client may do everything; set the "
-                + "passwords with `recoverkv user passwd USER`, then run `recoverkv auth enable`");
+                "warning: the new cluster has authentication disabled, so every client may do everything, unless its "
+                + "nodes have auth.initial-root; set the passwords with `recoverkv user passwd USER`, then run "
+                + "`recoverkv auth enable`");
         return copied with { Cluster = cluster };
     }
 

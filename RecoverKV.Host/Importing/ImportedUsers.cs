@@ -1,9 +1,11 @@
 using System.Text;
 using System.Text.Unicode;
+using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Deployment;
 using RecoverKV.Host.Records;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Snapshots;
@@ -20,11 +22,26 @@ internal sealed class ImportedUsers
     private readonly List<string> _warnings = [];
     private AccessState _state = AccessState.Empty;
 
-    // The id of a user or role is normally the uid of the write that added it. No write reaches these.
-    private long _nextId = 1L << 62;
+    private long _nextId = AccessState.FirstImportedId;
 
     /// <summary>What is copied.</summary>
-    public AccessState State => _state;
+    public AccessState State =>
+        _state.IsEmpty ? _state : _state.With(new AccessSwitch(_state.IsEnabled, AccessState.ImportedRevision));
+
+    /// <summary>Who will get into the new cluster.</summary>
+    public string AuthenticationNote
+    {
+        get
+        {
+            const string open = "authentication is disabled, as in etcd, so every client may do everything";
+            var (state, effect) = _state.IsEnabled
+                ? ("authentication is enabled, with etcd's users", "add their administrator")
+                : (open, LacksRoot(Principal.Root) ? "cannot enable it, because root lacks its role" : "enable it");
+            return $"note: {state}; nodes with auth.initial-root {effect}" + (LacksRoot(ClusterDirectory.Admin)
+                ? $". etcd's user {ClusterDirectory.Admin} does not get the role root, so use `init --admin root`"
+                : "");
+        }
+    }
 
     /// <summary>What is left out, and why.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
@@ -62,15 +79,20 @@ internal sealed class ImportedUsers
     public void Read(BoltReader database)
     {
         foreach (var item in database.Items(EtcdLayout.Roles))
-            AddRole(NameOf(item.Key.Span), Api.StoredRole.Parser.ParseFrom(item.Value.Span).Permissions);
+        {
+            var role = Api.StoredRole.Parser.ParseFrom(item.Value.Span);
+            if (IsAt(item, role.Name, "role")) AddRole(NameOf(item.Key.Span), role.Permissions);
+        }
+
         foreach (var item in database.Items(EtcdLayout.Users))
         {
             var (name, user) = (NameOf(item.Key.Span), Api.StoredUser.Parser.ParseFrom(item.Value.Span));
+            if (!IsAt(item, user.Name, "user")) continue;
             var stored = user.Options is { NoPassword: true } ? default : user.Password.Span;
             var hash = EtcdPasswords.Import(stored);
             if (hash is [] && !stored.IsEmpty)
                 _warnings.Add($"the password of {Quote(name)} is not copied: it is not bcrypt with a cost of 4 to 16");
-            AddUser(name, hash, user.Roles.Select(role => NameOf(role.Span)));
+            AddUser(name, hash, [.. user.Roles.Select(role => NameOf(role.Span))]);
         }
 
         var isEnabled = database.Items(EtcdLayout.Auth)
@@ -85,13 +107,32 @@ internal sealed class ImportedUsers
 
     private static string Quote(string name) => $"\"{Excerpt.Escape(name, Principal.MaxNameBytes)}\"";
 
+    private bool LacksRoot(string name) =>
+        _state.Users.GetValueOrDefault(name)?.Roles.Contains(Principal.Root) == false;
+
+    // etcd finds a record by its key in some places, and by its name in others.
+    private bool IsAt(BoltItem item, ByteString name, string kind)
+    {
+        if (item.Key.Span.SequenceEqual(name.Span)) return true;
+        _warnings.Add($"the {kind} {Quote(NameOf(item.Key.Span))} is not copied: its record has another name");
+        return false;
+    }
+
     private void AddRole(string name, IEnumerable<Api.Permission> permissions)
     {
+        if (name == Principal.BackupRole)
+        {
+            _warnings.Add($"the role {Quote(name)} is not copied: here it would allow backups, which show all keys");
+            return;
+        }
+
         if (!Add($"the role {Quote(name)}", name, new(AccessAction.AddRole) { Role = name })) return;
         foreach (var given in permissions)
         {
             var what = $"the permission of the role {Quote(name)} on {Excerpt.Of(given.Key.Span)}";
-            if (!Enum.IsDefined(given.PermType) || Permissions.Range(given.Key, given.RangeEnd) is not { } range)
+            // For etcd, an empty key is beyond all others.
+            if (!Enum.IsDefined(given.PermType) || given.Key.IsEmpty
+                || Permissions.Range(given.Key, given.RangeEnd) is not { } range)
             {
                 _warnings.Add($"{what} is not copied: it allows nothing");
                 continue;
@@ -105,13 +146,20 @@ internal sealed class ImportedUsers
         }
     }
 
-    private void AddUser(string name, ReadOnlyMemory<byte> hash, IEnumerable<string> roles)
+    private void AddUser(string name, ReadOnlyMemory<byte> hash, IList<string> roles)
     {
         if (!Add($"the user {Quote(name)}", name, new(AccessAction.AddUser) { User = name, Hash = hash })) return;
+        if (name == ClusterDirectory.Prometheus)
+            _warnings.Add($"the certificate that `init` makes for Prometheus gets the rights of {Quote(name)}");
+        // etcd looks for the role root with a binary search, which can miss it in a list that is out of order.
+        var sides = roles.Select(role => Math.Sign(string.CompareOrdinal(role, Principal.Root))).ToList();
+        var isSorted = sides.SequenceEqual(sides.Order());
         foreach (var role in roles)
-            Apply(
-                $"the role {Quote(role)} of the user {Quote(name)}",
-                new(AccessAction.GrantRole) { User = name, Role = role });
+        {
+            var what = $"the role {Quote(role)} of the user {Quote(name)}";
+            if (role == Principal.Root && !isSorted) _warnings.Add($"{what} is not copied: its roles are out of order");
+            else Apply(what, new(AccessAction.GrantRole) { User = name, Role = role });
+        }
     }
 
     private bool Add(string what, string name, ChangeAccess change)

@@ -13,7 +13,7 @@ namespace RecoverKV.Host.Importing;
 /// Use it once.</summary>
 internal sealed class SnapshotCopy
 {
-    private const int PartBytes = 1024 * 1024, DefaultFrameSize = 4 * 1024 * 1024;
+    private const int PartBytes = 1024 * 1024;
 
     private readonly BoltReader _database;
     private readonly StepReport _report;
@@ -42,15 +42,8 @@ internal sealed class SnapshotCopy
             alarm => Api.StoredAlarm.Parser.ParseFrom(alarm.Key.Span).Kind == Api.StoredAlarm.Types.Kind.Corrupt);
     }
 
-    private int FrameSize
-    {
-        get
-        {
-            for (var size = DefaultFrameSize; size <= ClientLimits.FrameBytesMost; size *= 2)
-                if (RequestLimits.LongestValue(size, SizeLimits.Default.Key) >= _largestValue) return size;
-            throw new BadBackupException($"a value has {_largestValue} bytes, which no setting allows");
-        }
-    }
+    private int FrameSize => SizeLimits.FrameFor(_largestValue)
+        ?? throw new BadBackupException($"a value has {_largestValue} bytes, which no setting allows");
 
     /// <summary>Makes a backup of a file in etcd's format, and returns the warnings and notes for the user.</summary>
     /// <exception cref="BadBackupException">The file is damaged, or has a key that no cluster can hold.</exception>
@@ -60,7 +53,8 @@ internal sealed class SnapshotCopy
             if (snapshot.TryExtractBackup(backup)) return [];
             var copy = new SnapshotCopy(snapshot.Database, report);
             copy.Write(backup);
-            return [.. copy.Warnings(snapshot.HasHash).Select(text => $"warning: {text}"), ImportRun.CompactionNote];
+            var warnings = copy.Warnings(snapshot.HasHash).Select(text => $"warning: {text}");
+            return [.. warnings, copy._users.AuthenticationNote, ImportRun.CompactionNote];
         });
 
     /// <summary>The contents of the backup.</summary>
@@ -127,6 +121,8 @@ internal sealed class SnapshotCopy
         if (!hasHash)
             yield return "this is a member's db file, which has no checksum; unless etcd was stopped gracefully, it "
                 + "lacks the writes that are only in etcd's WAL";
+        if (_database.HasInvalidMeta)
+            yield return "one of the file's two meta pages is invalid, so the data may lack etcd's last transaction";
         if (_isCorrupt) yield return "etcd had raised its CORRUPT alarm, so its members may have had different data";
         if (_index.HasLostHistory)
             yield return $"only the newest {SnapshotIndex.MaxHistoryBytes >> 20} MiB of the key history are copied; "

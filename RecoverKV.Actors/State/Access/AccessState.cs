@@ -11,6 +11,13 @@ internal sealed class AccessState
     /// <summary>The limit of all records together.</summary>
     public const long MaxBytes = 4 * 1024 * 1024;
 
+    /// <summary>The <see cref="Revision"/> of users and roles that come from etcd and are unchanged since. No number of
+    /// changes reaches it.</summary>
+    public const long ImportedRevision = 1_000_000_000_000;
+
+    /// <summary>The lowest id of a user or role from etcd. No write has such a uid.</summary>
+    public const long FirstImportedId = 1L << 62;
+
     private static readonly ImmutableSortedDictionary<string, UserEntry> NoUsers =
         ImmutableSortedDictionary.Create<string, UserEntry>(StringComparer.Ordinal);
 

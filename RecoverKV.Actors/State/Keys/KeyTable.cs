@@ -53,6 +53,11 @@ internal sealed class KeyTable
     public static long MaxBytes(Key key, int valueLength) =>
         BytesOfKey + RecordMemory.Header + key.Length + valueLength + RecordFields.MaxBytes;
 
+    /// <summary>What a record adds to <see cref="Bytes"/>.</summary>
+    public static long BytesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields) =>
+        BytesOfKey + RecordMemory.Header + key.Length + value.Length
+        + fields.Write(stackalloc byte[RecordFields.MaxBytes]);
+
     // The entry, a share of a hash bucket, and a position in a half-full leaf of the ordered index.
     private const int BytesOfKey = 16 + 20 + 2 * sizeof(int);
 

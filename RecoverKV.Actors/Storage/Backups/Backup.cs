@@ -104,7 +104,7 @@ internal static class Backup
         {
             // This also rejects a pipe, whose opening would block until it has a writer.
             if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
-            if (IsEtcdDatabase(path))
+            if (EtcdDatabase.IsIn(path))
                 throw new BadBackupException(
                     $"{path} is a snapshot of etcd, not a RecoverKV backup; use `recoverkv restore` or "
                     + "`recoverkv space restore`");
@@ -133,23 +133,6 @@ internal static class Backup
                     ? $"{path} was written by an incompatible version of RecoverKV: {e.Message}"
                     : $"{path} is damaged or is not a backup: {e.OneLine()}",
                 e);
-        }
-    }
-
-    /// <summary>Whether the file has the magic number of bbolt, after the header of its first page.</summary>
-    /// <exception cref="BadBackupException">Another process has locked the file, as a running etcd does.</exception>
-    public static bool IsEtcdDatabase(string path)
-    {
-        if (new FileInfo(path) is not { Exists: true, Length: > 0 }) return false;
-        try
-        {
-            using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-            Span<byte> magic = stackalloc byte[4];
-            return RandomAccess.Read(file, magic, 16) == magic.Length && magic is [0xED, 0xDA, 0x0C, 0xED];
-        }
-        catch (IOException e) when (DurableFiles.IsHeld(e))
-        {
-            throw new BadBackupException($"{path} is in use; if etcd runs on it, stop etcd or save a snapshot", e);
         }
     }
 

@@ -140,6 +140,10 @@ public sealed class DataFolder : IDisposable
             if (File.Exists(path))
                 throw new NodeFailedException(
                     $"The data directory {path} is a file. Set recoverkv.data to a directory.");
+            // A node that has run there already keeps its data.
+            if (!File.Exists(System.IO.Path.Combine(path, JournalFile.Name))
+                && EtcdDirectory.Objection(path) is { } why)
+                throw new NodeFailedException($"The data directory {why}.");
             DurableFiles.CreateDirectory(path);
             string[] files =
                 [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];

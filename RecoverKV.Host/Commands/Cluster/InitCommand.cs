@@ -4,25 +4,34 @@ using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Deployment;
+using RecoverKV.Host.Deployment.FromEtcd;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>init DIR [NAME@HOST[:PORT] ...]</c></summary>
+/// <summary><c>init DIR [NAME@HOST[:PORT] ... | --from-etcd FILE...]</c></summary>
 internal sealed class InitCommand
 {
-    private static readonly string[] ReservedNames = [ClusterDirectory.Admin, ClusterDirectory.Prometheus, "authority"];
-
     private readonly Terminal _terminal;
 
     private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
     {
-        Description = "The directory for the cluster's CA and files. Keep it, for further nodes and for renewals.",
+        Description = "The directory for the cluster's CA and files. Keep it, for further nodes and for renewals. "
+            + "Only --from-etcd has a default: cluster.",
+        Arity = ArgumentArity.ZeroOrOne,
     });
 
     private readonly Argument<string[]> _nodes = new("NODE")
     {
         Description = $"A node as NAME@HOST[:PORT], one for each machine. The default port is {Contacts.DefaultPort}.",
         Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<string[]> _fromEtcd = new("--from-etcd")
+    {
+        Description = "Write nodes that replace the members of etcd, with their addresses, certificates and limits. "
+            + "Name one file for each member: its pod's manifest, environment file, systemd unit or YAML file.",
+        HelpName = "FILE...",
+        AllowMultipleArgumentsPerToken = true,
     };
 
     private readonly Option<bool> _spare = Arguments.Flag("--spare", "The new nodes wait until they replace a member.");
@@ -36,7 +45,8 @@ internal sealed class InitCommand
 
     private readonly Option<string> _administrator = Arguments.NeverEmpty(new Option<string>("--admin")
     {
-        Description = $"The user name of a new cluster's administrator. Default: {ClusterDirectory.Admin}.",
+        Description = $"The user name of a new cluster's administrator. Default: {ClusterDirectory.Admin}, or root "
+            + "with --from-etcd.",
         HelpName = "NAME",
     });
 
@@ -56,8 +66,8 @@ internal sealed class InitCommand
         var init = new InitCommand(terminal);
         var command = new Command("init", "Write the files for a secure cluster, or for a further node")
         {
-            init._directory, init._nodes, init._spare, init._observer, init._zones, init._administrator,
-            init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
+            init._directory, init._nodes, init._fromEtcd, init._spare, init._observer, init._zones,
+            init._administrator, init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
         };
         foreach (var option in init._archive.All) command.Add(option);
         command.SetAction(init.Run);
@@ -66,18 +76,21 @@ internal sealed class InitCommand
 
     private int Run(ParseResult parsed)
     {
-        var path = parsed.GetRequiredValue(_directory);
+        var files = parsed.GetValue(_fromEtcd) ?? [];
+        var path = parsed.GetValue(_directory)
+            ?? (files is [] ? throw new UsageException("init: expected DIR (see --help)") : "cluster");
         if (path == "-" || Path.GetFileName(path).Contains('@', StringComparison.Ordinal) || File.Exists(path))
             throw new UsageException($"init: expected a directory as the first argument, got \"{path}\"");
         var administrator = parsed.GetValue(_administrator);
         if (administrator is not (null or ClusterDirectory.Admin)
-            && (!Member.IsNodeId(administrator) || IsReserved(administrator)))
+            && (!Member.IsNodeId(administrator) || ClusterDirectory.IsReserved(administrator)))
         {
             throw new UsageException(
                 $"--admin \"{administrator}\": use up to 32 letters, digits, - and _, but not prometheus or authority");
         }
 
-        var nodes = ReadNodes(parsed);
+        var etcd = files is [] ? null : new EtcdCluster(files);
+        var nodes = ReadNodes(parsed, etcd);
         var link = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
         var directory = new ClusterDirectory(Path.GetFullPath(path), parsed.GetValue(_days));
         var (archive, secrets) = _archive.Read(parsed, !directory.Exists);
@@ -89,6 +102,7 @@ internal sealed class InitCommand
             directory.WriteArchiveSecrets(secrets);
             plan.Write();
             if (link is not null) DefaultProfile.Set(link, directory.ProfileFile);
+            if (etcd is not null) ReportIgnored(parsed, etcd, plan);
             Report(parsed, path, plan, directory);
             return ExitCode.Done;
         }
@@ -98,7 +112,7 @@ internal sealed class InitCommand
         }
     }
 
-    private List<NodeFile> ReadNodes(ParseResult parsed)
+    private List<NodeFile> ReadNodes(ParseResult parsed, EtcdCluster? etcd)
     {
         var role = (parsed.GetValue(_spare), parsed.GetValue(_observer)) switch
         {
@@ -107,7 +121,9 @@ internal sealed class InitCommand
             (_, true) => NodeRole.Observer,
             _ => NodeRole.Member,
         };
-        List<NodeFile> nodes = [];
+        if (etcd is not null && parsed.GetValue(_nodes) is [var named, ..])
+            throw new UsageException($"\"{named}\": with --from-etcd, the files name the nodes");
+        var nodes = etcd?.Nodes.ConvertAll(node => node with { Role = role }) ?? [];
         foreach (var node in (parsed.GetValue(_nodes) ?? []).SelectMany(EndpointList.Split).Select(Parse))
         {
             if (nodes.Exists(other => InitPlan.SameName(other.Self, node)))
@@ -143,12 +159,26 @@ internal sealed class InitCommand
             throw new UsageException(
                 $"\"{text}\": expected NAME@HOST[:PORT]. NAME has up to 32 letters, digits, - and _. HOST is the name, "
                 + "the IPv4 address or the IPv6 address in brackets at which other machines reach the node");
-        return IsReserved(node.Node.Name)
-            ? throw new UsageException($"\"{text}\": a node cannot be named {string.Join(", ", ReservedNames)}")
+        return ClusterDirectory.IsReserved(node.Node.Name)
+            ? throw new UsageException($"\"{text}\": a node cannot be named admin, prometheus, authority")
             : node;
     }
 
-    private static bool IsReserved(string name) => ReservedNames.Contains(name, StringComparer.OrdinalIgnoreCase);
+    private void ReportIgnored(ParseResult parsed, EtcdCluster etcd, InitPlan plan)
+    {
+        foreach (var (setting, why) in etcd.Ignored)
+        {
+            JsonOutput.Print(_terminal, parsed, $"ignored {LogSanitizer.Clean(setting, 200)}: {why}", json =>
+            {
+                json.WriteString("role", "ignored");
+                json.WriteString("name", setting);
+                json.WriteString("reason", why);
+            });
+        }
+
+        foreach (var warning in etcd.Warnings(plan.Nodes))
+            _terminal.Error.WriteLine($"{Failures.Prefix}warning: {LogSanitizer.Clean(warning, 1000)}");
+    }
 
     private void Report(ParseResult parsed, string path, InitPlan plan, ClusterDirectory directory)
     {
@@ -159,7 +189,8 @@ internal sealed class InitCommand
         }
 
         Print("profile", ClusterDirectory.Admin, directory.ProfileFile, "the administrator's profile");
-        Print("prometheus", ClusterDirectory.Prometheus, directory.PrometheusFile, "the job for Prometheus");
+        if (!plan.ReplacesEtcd)
+            Print("prometheus", ClusterDirectory.Prometheus, directory.PrometheusFile, "the job for Prometheus");
         if (directory.PathOf(InitArchive.Keys) is var keys && plan.IsNewCluster && File.Exists(keys))
             Print("archive", "archive", keys, "the archive's key, without which nothing can be restored");
         if (plan.GrowsSingleNode is { } founder)
@@ -172,6 +203,13 @@ internal sealed class InitCommand
         if (plan.IsNewCluster)
             _terminal.Out.WriteLine($"This is a new cluster. Keep {path} safe: it has the CA's key.");
         _terminal.Out.WriteLine("Copy each bundle to its machine, and run its install.sh there as root.");
+        if (plan is { IsNewCluster: true, ReplacesEtcd: true })
+        {
+            _terminal.Out.WriteLine("The nodes need etcd's data. Stop its clients, save a snapshot, and run:");
+            _terminal.Out.WriteLine($"  recoverkv restore SNAPSHOT restored --nodes {string.Join(',', plan.Nodes)}");
+            _terminal.Out.WriteLine("Copy each directory to /var/lib/recoverkv, stop etcd, and run install.sh again.");
+        }
+
         _terminal.Out.WriteLine($"Then check the cluster: recoverkv status{profile}");
 
         void Print(string role, string name, string file, string what) => JsonOutput.Print(

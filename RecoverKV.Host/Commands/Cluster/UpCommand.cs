@@ -129,6 +129,9 @@ internal static class UpCommand
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],
             }.WithRecordedNodes();
+            if (!Directory.Exists(Path.Combine(directory, "node1"))
+                && BackupCommands.Run(() => Actors.Storage.EtcdDirectory.Objection(directory)) is { } why)
+                throw new CommandFailedException(why);
             if (parsed.GetValue(dryRun))
             {
                 foreach (var path in DataFolder.DeletedByFresh(options).Order(StringComparer.Ordinal))

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Importing;
 
 namespace RecoverKV.Host.Commands;
@@ -39,7 +40,7 @@ internal static class BackupStreams
         }
     }
 
-    /// <summary>Runs an action on the backup that FILE names, which may be standard input, or in etcd's format.
+    /// <summary>Runs an action on the backup that FILE names, which may be a pipe, compressed, or in etcd's format.
     /// </summary>
     /// <param name="terminal">Has the input, and gets the progress and the warnings.</param>
     /// <param name="name">FILE.</param>
@@ -51,47 +52,65 @@ internal static class BackupStreams
     public static async Task ReadAsync(
         Terminal terminal, string name, string? parent, Action<string, FileInfo> use, CancellationToken cancellation)
     {
-        var isPiped = name is "-" or "/dev/stdin";
-        if (!isPiped && !BackupCommands.Run(() => Backup.IsEtcdDatabase(name)))
+        var isInput = name is "-" or "/dev/stdin";
+        var isPiped = isInput || BackupCommands.Run(() => BackupInput.IsPipe(name));
+        if (!isPiped && BackupCommands.Run(() => IsPlainBackup(name)))
         {
             BackupCommands.Run(() => use(name, new FileInfo(name)));
             return;
         }
 
-        if (isPiped && terminal.InputIsTerminal)
+        if (isInput && terminal.InputIsTerminal)
             throw new UsageException("standard input is a terminal; pipe a backup into the command, or name a file");
         await InterruptSource.RunAsync("the backup was not read", async ended =>
         {
             using var directory = new ScratchDirectory(isPiped ? null : parent);
-            var (given, converted) = (isPiped ? directory.File("input") : name, directory.File(FileName));
+            var (given, expanded) = (isPiped ? directory.File("input") : name, directory.File("expanded"));
+            var converted = directory.File(FileName);
             try
             {
-                if (isPiped) await SaveAsync(terminal.Input, given, ended);
-                BackupCommands.Run(() => use(AsBackup(terminal, given, converted, ended), new FileInfo(given)));
+                if (isPiped) await SaveAsync(isInput ? terminal.Input : null, name, given, ended);
+                var isCompressed = BackupInput.IsCompressed(EtcdDatabase.StartOf(given));
+                if (isCompressed) await BackupInput.ExpandAsync(given, expanded, ended);
+                use(AsBackup(terminal, isCompressed ? expanded : given, converted, ended), new FileInfo(given));
                 return ExitCode.Done;
             }
-            catch (CommandFailedException e)
+            catch (Exception e) when (e is CommandFailedException || BackupCommands.IsOfAFile(e))
             {
                 throw new CommandFailedException(e.Message.Replace(converted, given, StringComparison.Ordinal)
-                    .Replace(given, isPiped ? "standard input" : name, StringComparison.Ordinal));
+                    .Replace(expanded, given, StringComparison.Ordinal)
+                    .Replace(given, isInput ? "standard input" : name, StringComparison.Ordinal));
             }
         }, cancellation);
     }
 
+    // Any other file than these gets the error of a damaged backup.
+    private static bool IsPlainBackup(string path)
+    {
+        var start = EtcdDatabase.StartOf(path);
+        if (BackupInput.IsCompressed(start)) return false;
+        BackupInput.RefuseOtherFormats(path, start);
+        return !EtcdDatabase.Begins(start);
+    }
+
     private static string AsBackup(Terminal terminal, string given, string converted, CancellationToken cancellation)
     {
-        if (!Backup.IsEtcdDatabase(given)) return given;
+        var start = EtcdDatabase.StartOf(given);
+        BackupInput.RefuseOtherFormats(given, start);
+        if (!EtcdDatabase.Begins(start)) return given;
         using var progress = new StepProgress(terminal);
         SnapshotCopy.Convert(given, converted, progress.Until(cancellation)).ForEach(progress.Report);
         return converted;
     }
 
-    private static async Task SaveAsync(Stream input, string path, CancellationToken cancellation)
+    private static async Task SaveAsync(Stream? input, string name, string path, CancellationToken cancellation)
     {
+        // Opening a named pipe waits for its writer.
+        await using var pipe =
+            input is null ? await Task.Run(() => File.OpenRead(name), cancellation).WaitAsync(cancellation) : null;
         try
         {
-            await using var file = PrivateFile.Create(path);
-            await input.CopyToAsync(file, cancellation);
+            await BackupInput.SaveAsync(input ?? pipe!, path, long.MaxValue, cancellation);
         }
         catch (IOException e)
         {

@@ -67,6 +67,7 @@ internal sealed class RestoreCommand
         if (new PoolBackup(source).Exists)
             throw new CommandFailedException(
                 $"{source} is a pool backup; use `pool restore` or `space restore`, or name one of its files");
+        if (BackupCommands.Run(() => EtcdDirectory.Objection(source)) is { } why) throw new CommandFailedException(why);
         if (!IsArchive(source))
         {
             _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory");
@@ -86,7 +87,7 @@ internal sealed class RestoreCommand
     private void FromFile(Plan plan, string path)
     {
         var restored = Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump);
-        Report(plan, restored, null);
+        Report(plan, path, restored, null);
         if (plan.Bump > 0) Warnings.Print(_terminal, [RevisionBump.Warning(plan.Bump)]);
         if (RecordedSpaces.AreIn(path, restored.Backup))
             _terminal.Error.WriteLine(
@@ -113,7 +114,7 @@ internal sealed class RestoreCommand
                 replay.Save(file, withHistory: bump.Keeps, cancellation);
                 var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
                 progress.Clear();
-                Report(plan, restored, replay.Point);
+                Report(plan, file, restored, replay.Point);
             }
             finally
             {
@@ -124,8 +125,12 @@ internal sealed class RestoreCommand
         return ExitCode.Done;
     }
 
-    private void Report(Plan plan, (BackupInfo Backup, Guid Cluster) restored, Point? point)
+    private void Report(Plan plan, string file, (BackupInfo Backup, Guid Cluster) restored, Point? point)
     {
+        var needs = BackupNeeds.Of(file, restored.Backup);
+        _terminal.Error.WriteLine(
+            $"{Failures.Prefix}note: the data takes {MiB(needs.Memory)} of quota.memory. Each node needs more than "
+            + $"{MiB(needs.MemoryLimit)} of memory, and about {MiB(needs.Disk)} of disk space");
         BumpRevisionOption.Report(_terminal, restored.Backup, plan.Bump);
         JsonOutput.Print(
             _terminal, plan.Parsed,
@@ -136,6 +141,13 @@ internal sealed class RestoreCommand
                 BackupCommands.WriteNewCluster(json, plan.Target, restored.Backup, restored.Cluster, plan.Nodes);
                 if (point is { } reached) ArchivePoint.Write(json, "point", reached);
                 plan.Coverage?.Write(json);
+                json.WriteStartObject("needs");
+                json.WriteNumber("quotaBytes", needs.Memory);
+                json.WriteNumber("memoryBytes", needs.MemoryLimit);
+                json.WriteNumber("diskBytes", needs.Disk);
+                json.WriteEndObject();
             });
+
+        static string MiB(long bytes) => $"{(bytes + (1 << 20) - 1) >> 20} MiB";
     }
 }

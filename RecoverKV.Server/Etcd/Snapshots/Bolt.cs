@@ -34,8 +34,8 @@ internal readonly record struct BoltMeta(int PageBytes, long Root, long FreeList
 
     private const int Version = 2, ChecksumAt = 56;
 
-    /// <exception cref="FormatException">It is damaged.</exception>
-    public static BoltMeta Read(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns null if it is damaged.</summary>
+    public static BoltMeta? Read(ReadOnlySpan<byte> bytes)
     {
         var meta = new BoltMeta(
             ReadInt32LittleEndian(bytes[8..]), ReadInt64LittleEndian(bytes[16..]), ReadInt64LittleEndian(bytes[32..]),
@@ -44,7 +44,7 @@ internal readonly record struct BoltMeta(int PageBytes, long Root, long FreeList
             && ReadUInt64LittleEndian(bytes[ChecksumAt..]) == Fnv1A(bytes[..ChecksumAt])
             && meta is { PageBytes: >= 512 and <= 1 << 20, Pages: > 2 and < int.MaxValue }
                 ? meta
-                : throw new FormatException("a meta page is invalid");
+                : null;
     }
 
     public void Write(Span<byte> bytes)

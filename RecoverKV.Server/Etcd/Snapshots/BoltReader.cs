@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text;
+using RecoverKV.Actors.Storage;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace RecoverKV.Server.Etcd.Snapshots;
@@ -26,8 +27,13 @@ internal sealed class BoltReader
     {
         _file = file;
         var first = ReadMeta(0);
-        var second = ReadMeta(first.PageBytes);
-        Meta = second.Transaction > first.Transaction ? second : first;
+        // Without the first page, the page size is that at which the second is found.
+        var second = first is { PageBytes: var size }
+            ? ReadMeta(size)
+            : EtcdDatabase.PageSizes.Select(ReadMeta).FirstOrDefault(meta => meta is not null);
+        Meta = (second?.Transaction > first?.Transaction ? second : first ?? second)
+            ?? throw new FormatException("both meta pages are invalid");
+        HasInvalidMeta = first is null || second is null;
         if (file.Length < Length) throw new FormatException($"it is cut off after {file.Length} of {Length} bytes");
         (_visited, _node) = (new BitArray((int)Meta.Pages), new byte[Meta.PageBytes]);
         foreach (var bucket in Ascending(Tree(Meta.Root)))
@@ -39,6 +45,10 @@ internal sealed class BoltReader
     }
 
     public BoltMeta Meta { get; }
+
+    /// <summary>Whether one meta page is invalid, as after a torn write. The other may be a transaction older.
+    /// </summary>
+    public bool HasInvalidMeta { get; }
 
     /// <summary>The bytes of all pages.</summary>
     public long Length => Meta.Pages * Meta.PageBytes;
@@ -97,11 +107,12 @@ internal sealed class BoltReader
         }
     }
 
-    private BoltMeta ReadMeta(long offset)
+    private BoltMeta? ReadMeta(int offset)
     {
+        if (offset > 0 && _file.Length < offset + Bolt.HeaderBytes + BoltMeta.Length) return null;
         Span<byte> bytes = stackalloc byte[BoltMeta.Length];
         Read(offset + Bolt.HeaderBytes, bytes);
-        return BoltMeta.Read(bytes);
+        return BoltMeta.Read(bytes) is { } meta && (offset == 0 || meta.PageBytes == offset) ? meta : null;
     }
 
     private IEnumerable<BoltItem> Tree(long root)

@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Etcd.Snapshots;
@@ -20,7 +21,7 @@ internal static class ExportedUsers
         bolt.Add(EtcdLayout.Roles, access.Roles.Values.Select(role => Item(role.Name, new Api.StoredRole
         {
             Name = ByteString.CopyFromUtf8(role.Name),
-            Permissions = { role.Permissions.Select(Permissions.Etcd) },
+            Permissions = { role.Permissions.Where(HoldsKeys).Select(Permissions.Etcd) },
         })));
         bolt.Add(EtcdLayout.Users, access.Users.Values.Select(user => Item(user.Name, new Api.StoredUser
         {
@@ -35,6 +36,10 @@ internal static class ExportedUsers
 
     private static (byte[], byte[]) Item(string name, IMessage record) =>
         (Encoding.UTF8.GetBytes(name), record.ToByteArray());
+
+    // No key is below a zero byte. As the end of a range, etcd takes that byte for no end.
+    private static bool HoldsKeys(Permission permission) =>
+        !permission.Range.IsEmpty && permission.Range.To is not { Span: [0] };
 
     private static bool LosesPassword(UserEntry user) => !user.Hash.IsEmpty && !BcryptHash.IsValid(user.Hash.Span);
 

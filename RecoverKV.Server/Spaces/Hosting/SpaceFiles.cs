@@ -68,7 +68,7 @@ internal static class SpaceFiles
         var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
         try
         {
-            if (Backup.IsEtcdDatabase(path)) ExtractBackup(path);
+            if (EtcdDatabase.IsIn(path)) ExtractBackup(path);
             var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
             if (info.FrameSize > settings.FrameSize)
                 throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");

@@ -50,6 +50,21 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
         await Poll.UntilAsync(() => AsAdministratorAsync("member list --json"), l => l.Contains("\"observer\":true"));
     }
 
+    [LinuxFact]
+    public async Task The_administrator_gets_into_a_cluster_that_is_restored_from_etcd_with_its_users()
+    {
+        await InitAsync(
+            $"a@127.0.0.1:{Ports.Next()} --set recoverkv.etcd.enabled=off --set recoverkv.http.enabled=off");
+        var snapshot = Path.Combine(Repository.Root, "specs/RecoverKV.Specs/Etcd/Migration/etcd-3.5.db.gz");
+        var restore = await CommandRun.OfAsync(["restore", snapshot, _folder.Path, "--nodes", "a"]);
+        Assert.Contains("authentication is enabled, with etcd's users", restore.Error);
+
+        await StartAsync("a");
+
+        Assert.Equal("admin\nroot\n", await AsAdministratorAsync("user list"));
+        Assert.Equal("hello\n", await AsAdministratorAsync("get greeting"));
+    }
+
     [Fact]
     public async Task Further_nodes_get_their_roles_zones_and_the_settings_of_the_first_run()
     {

@@ -1,8 +1,12 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Security.Cryptography;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Etcd.Snapshots;
 using RecoverKV.Specs.Host;
+using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Etcd.Migration;
 
@@ -71,6 +75,120 @@ public sealed class SnapshotFilesSpec : IDisposable
         var run = await RestoreAsync([.. file.ToArray(), .. SHA256.HashData(file.ToArray())]);
 
         Assert.Equal((code, code != 0), (run.Code, run.Error.Contains("storage version", StringComparison.Ordinal)));
+    }
+
+    [LinuxTheory]
+    [InlineData("gzip", "cat")]
+    [InlineData("zip", "cat")]
+    [InlineData("gzip", "gzip -dc")]
+    public async Task A_compressed_snapshot_is_read_from_a_file_and_from_a_named_pipe(string format, string filter)
+    {
+        var (file, pipe) = (_folder.File("file"), _folder.File("pipe"));
+        await File.WriteAllBytesAsync(file, format == "zip" ? Zip(Sample("etcd-3.5")) : Gzip(Sample("etcd-3.5")));
+        Assert.Contains("1 keys of etcd", (await CommandRun.OfAsync(["verify", file])).Output);
+
+        await Programs.RunAsync(new("mkfifo", [pipe]));
+        var writing = Programs.RunAsync(new("sh", ["-c", $"{filter} < {file} > {pipe}"]));
+        var run = await CommandRun.OfAsync(["restore", pipe, _folder.File("data"), "--json"]);
+
+        Assert.Equal((0, 0), (run.Code, (await writing).Code));
+        Assert.Matches("takes 1 MiB of quota.memory. Each node needs more than 256 MiB of memory", run.Error);
+        Assert.Matches("\"needs\":{\"quotaBytes\":\\d\\d,", run.Output);
+    }
+
+    [Fact]
+    public async Task A_compressed_backup_is_restored()
+    {
+        await File.WriteAllBytesAsync(_folder.File("snapshot"), Sample("node-0.4.0"));
+        SnapshotFile.Read(_folder.File("snapshot"), (_, _) => { }, file => file.TryExtractBackup(_folder.File("rkv")));
+
+        Assert.Equal(0, (await RestoreAsync(Gzip(await File.ReadAllBytesAsync(_folder.File("rkv"))))).Code);
+    }
+
+    [Fact]
+    public async Task Other_archives_and_damaged_ones_are_named()
+    {
+        var (whole, wrongCrc) = (Sample("etcd-3.5"), Zip(Sample("etcd-3.5")[..^32]));
+        wrongCrc[wrongCrc.AsSpan().LastIndexOf("PK\u0001\u0002"u8) + 16] ^= 1;
+        (byte[] Contents, string Message)[] files =
+        [
+            (Zip(whole, whole), "cannot be read as zip: expected one file in it, got 2"),
+            (Zip(whole)[..200], "cannot be read as zip"), (wrongCrc, "cannot be read as zip: checksum mismatch"),
+            (Gzip(whole)[..^200], "is damaged"), (Gzip(Gzip(whole)), "is compressed with gzip"),
+            (Gzip([.. new byte[257], .. "ustar"u8, .. whole]), "is a tar archive"),
+            ([0x28, 0xB5, 0x2F, 0xFD, 0], "is compressed with zstd"),
+        ];
+        foreach (var (contents, message) in files)
+        {
+            Assert.Contains($"{_folder.File("db")} {message}", (await RestoreAsync(contents)).Error);
+            Assert.Single(Directory.GetFileSystemEntries(_folder.Path));
+        }
+    }
+
+    [LinuxFact]
+    public async Task Endless_input_is_refused()
+    {
+        Assert.Contains("/dev/zero is damaged or is not", (await CommandRun.OfAsync(["verify", "/dev/zero"])).Error);
+
+        using var large = new MemoryStream([.. Sample("etcd-3.5"), .. new byte[1 << 20]]);
+        await Assert.ThrowsAsync<InvalidDataException>(
+            () => BackupInput.SaveAsync(large, _folder.File("copy"), 1 << 20, default));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_members_file_is_read_with_either_meta_page(int damaged)
+    {
+        var file = Sample("etcd-3.5")[..^32];
+        var both = (byte[])file.Clone();
+        Array.Clear(file, damaged * Page, Page);
+        (both[30], both[Page + 30]) = (1, 1);
+        await AssertRefusedAsync(both, "both meta pages");
+
+        var run = await RestoreAsync(file);
+
+        Assert.Contains("1 keys of etcd", run.Output);
+        Assert.Contains("warning: one of the file's two meta pages is invalid", run.Error);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("default")]
+    [InlineData("default/member")]
+    public async Task The_data_directory_of_etcd_is_refused_and_left_as_it_is(string path)
+    {
+        Directory.CreateDirectory(_folder.File("default/member/snap"));
+        await File.WriteAllBytesAsync(_folder.File("default/member/snap/db"), Sample("etcd-3.5")[..^32]);
+        var (directory, remedy) = (_folder.File(path), $"`recoverkv restore {_folder.File("default", "member")}");
+
+        Assert.Contains(remedy, Assert.Throws<NodeFailedException>(() => DataFolder.Open(directory, new("a"))).Message);
+        Assert.Contains(remedy, (await CommandRun.OfAsync(["up", "--data", directory])).Error);
+        Assert.Contains(remedy, (await CommandRun.OfAsync(["restore", directory, _folder.File("new")])).Error);
+        Assert.Equal(4, Directory.GetFileSystemEntries(_folder.Path, "*", SearchOption.AllDirectories).Length);
+    }
+
+    private static byte[] Gzip(byte[] contents)
+    {
+        using var bytes = new MemoryStream();
+        using (var gzip = new GZipStream(bytes, CompressionLevel.Fastest)) gzip.Write(contents);
+        return bytes.ToArray();
+    }
+
+    private static byte[] Zip(params byte[][] files)
+    {
+        using var bytes = new MemoryStream();
+        using (var zip = new ZipArchive(bytes, ZipArchiveMode.Create))
+        {
+            zip.CreateEntry("snapshots/");
+            foreach (var (i, contents) in files.Index())
+            {
+                using var entry = zip.CreateEntry($"snapshots/{i}").Open();
+                entry.Write(contents);
+            }
+        }
+
+        return bytes.ToArray();
     }
 
     private static byte[] Sample(string name)

@@ -1,0 +1,26 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>What a node needs for the data of a backup, in bytes.</summary>
+/// <param name="Memory">What counts against <c>quota.memory</c>.</param>
+/// <param name="Disk">The checkpoint, the space for the next one, and a full journal.</param>
+internal readonly record struct BackupNeeds(long Memory, long Disk)
+{
+    // checkpoint.bytes, log.keep, log-memory, the write-ahead log and the reserve, by default.
+    private const long Journal = 512L << 20;
+
+    /// <summary>The <c>memory-limit</c> whose automatic quota the data fills.</summary>
+    public long MemoryLimit => MemoryBudget.LimitFor(Memory);
+
+    public static BackupNeeds Of(string path, BackupInfo info)
+    {
+        using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+        var memory = info.Totals.Leases * LeaseTable.BytesOfLease;
+        CheckpointRows.ForEachKey(
+            connection, (key, value, fields, _) => memory += KeyTable.BytesOf(key, value, fields));
+        return new BackupNeeds(memory, 3 * new FileInfo(path).Length + Journal);
+    }
+}
