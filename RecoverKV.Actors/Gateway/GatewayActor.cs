@@ -106,6 +106,7 @@ internal sealed class GatewayActor : UntypedActor
                 break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or MembershipRequest
                 or TransactionQuery or CheckpointNode or BackupRequest or PoolRequest
+                or AccessRequest { Question: not AccessQuestion.Status }
                 when IsClosed && IConnection.PrincipalOf(sender) != Principal.Node:
                 AnswerWithoutReplica(message, sender);
                 break;
