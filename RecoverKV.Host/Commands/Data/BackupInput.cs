@@ -81,6 +81,8 @@ internal static class BackupInput
                 return;
             }
 
+            // Without this switch, a truncated file ends silently.
+            AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
             await using var gzip = new GZipStream(file, CompressionMode.Decompress);
             await SaveAsync(gzip, path, limit, cancellation);
         }

@@ -114,7 +114,7 @@ public sealed class SnapshotFilesSpec : IDisposable
         [
             (Zip(whole, whole), "cannot be read as zip: expected one file in it, got 2"),
             (Zip(whole)[..200], "cannot be read as zip"), (wrongCrc, "cannot be read as zip: checksum mismatch"),
-            (Gzip(whole)[..^200], "is damaged"), (Gzip(Gzip(whole)), "is compressed with gzip"),
+            (Gzip(whole)[..^200], "cannot be read as gzip"), (Gzip(Gzip(whole)), "is compressed with gzip"),
             (Gzip([.. new byte[257], .. "ustar"u8, .. whole]), "is a tar archive"),
             ([0x28, 0xB5, 0x2F, 0xFD, 0], "is compressed with zstd"),
         ];
