@@ -46,6 +46,8 @@ internal sealed class EtcdCluster
         var absent = _members.SelectMany(one => one.Member.Cluster).Where(one => !endpoints.Contains(one.Endpoint!));
         foreach (var name in absent.Select(one => one.Name).Except(_members.Select(one => one.Member.Name)))
             yield return $"initial-cluster lists {name}, which has no file here; the new cluster will lack it";
+        if (_members.Where(one => one.Member.IsOpen).Select(one => one.Path).ToList() is [_, ..] open)
+            yield return $"clients need no certificate, according to {string.Join(", ", open)}";
         foreach (var (_, member) in _members.Where(one => IdOf(one.Member) != one.Member.Name))
             yield return $"the member {member.Name} becomes the node {IdOf(member)}";
     }

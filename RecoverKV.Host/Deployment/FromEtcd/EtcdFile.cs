@@ -27,24 +27,47 @@ internal static partial class EtcdFile
 
     private static void ReadAssignments(string text, EtcdFlags flags)
     {
+        Dictionary<string, string> ofUnit = [], variables = [];
         foreach (var line in ShellWords.Lines(text))
         {
             var words = line is ["export", .. var exported] ? exported : line;
             // systemd allows spaces around the sign, and in a value without quotes.
             if (string.Join(' ', words).Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
                 continue;
-            if (name is "ExecStart" or "DAEMON_ARGS" or "ETCD_OPTS") flags.SetArguments(Words(value));
-            else if (name != "Environment") flags.SetVariable(name, value);
-            else SetVariables(words.Skip(1).Prepend(words[0][(words[0].IndexOf('=', StringComparison.Ordinal) + 1)..]));
+            if (name != "Environment")
+            {
+                variables[name] = value;
+                continue;
+            }
+
+            foreach (var word in words.Skip(1).Prepend(words[0].Split('=', 2)[^1]))
+                if (word.Split('=', 2) is [var key, var setting]) ofUnit[key] = setting;
         }
 
-        void SetVariables(IEnumerable<string> assignments)
-        {
-            foreach (var assignment in assignments)
-                if (assignment.Split('=', 2) is [var name, var value]) flags.SetVariable(name, value);
-        }
+        if (variables.GetValueOrDefault("EnvironmentFile") is { } file && !variables.Keys.Any(IsOfEnvironmentFile))
+            throw new FormatException($"the unit also reads {file.TrimStart('-')}; join the two files with cat");
+        // An environment file overrides the unit. Debian's unit names a member after its host, which is unknown here.
+        foreach (var (name, value) in ofUnit.Where(one => one.Value != "%H")) variables.TryAdd(name, value);
+        foreach (var (name, value) in variables) flags.SetVariable(name, value);
+        var command = variables.GetValueOrDefault("ExecStart")
+            ?? $"etcd {variables.GetValueOrDefault("DAEMON_ARGS")} {variables.GetValueOrDefault("ETCD_OPTS")}";
+        // The command may be a shell's, with quotes of its own.
+        var arguments = ShellWords.Lines(Expander(ShellVariable, variables)(command)).SelectMany(line => line).ToList();
+        flags.SetArguments(arguments[(arguments.FindIndex(IsProgram) + 1)..]);
 
-        static string[] Words(string value) => value.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        static bool IsOfEnvironmentFile(string name) => !name.Any(char.IsLower);
+    }
+
+    private static bool IsProgram(string? word) => word?.Split('/')[^1] == "etcd";
+
+    // Variables that refer to each other could otherwise grow without bound.
+    private static Func<string, string> Expander(Regex reference, Dictionary<string, string> variables)
+    {
+        var expanded = 0L;
+        return text => reference.Replace(text, match =>
+            !variables.TryGetValue(match.Groups["name"].Value, out var known) ? match.Value
+            : (expanded += known.Length) <= MaxBytes ? known
+            : throw new FormatException($"its variables expand to more than {MaxBytes} characters"));
     }
 
     private static void ReadYaml(string text, EtcdFlags flags)
@@ -107,25 +130,25 @@ internal static partial class EtcdFile
     }
 
     private static bool IsEtcd(YamlNode container) => Text(container, "name") == "etcd"
-        || Items(At(container, "command")).Select(word => Text(word)).FirstOrDefault()?.Split('/')[^1] == "etcd";
+        || IsProgram(Text(Items(At(container, "command")).FirstOrDefault()));
 
     private static void ReadContainer(YamlNode pod, YamlNode container, EtcdFlags flags)
     {
         Dictionary<string, string> variables = [];
-        var expanded = 0L;
+        var expand = Expander(PodVariable, variables);
         foreach (var variable in Items(At(container, "env")))
         {
             var name = Text(variable, "name") ?? "";
             var value = At(variable, "valueFrom") is null ? Text(variable, "value") ?? "" : $"$({name})";
-            flags.SetVariable(name, variables[name] = Expand(value));
+            flags.SetVariable(name, variables[name] = expand(value));
         }
 
         if (At(container, "envFrom") is not null)
             throw new FormatException("its container has envFrom; list those variables under env in a copy of it");
         var words = Items(At(container, "command")).Concat(Items(At(container, "args")))
-            .Select(word => Expand(Text(word) ?? "")).ToList();
+            .Select(word => expand(Text(word) ?? "")).ToList();
         if (words is [var shell, .., ['-', .., 'c'], var script] && shell.EndsWith("sh", StringComparison.Ordinal))
-            words = ShellWords.Lines(script).Select(line => line.SkipWhile(word => word.Split('/')[^1] != "etcd"))
+            words = ShellWords.Lines(script).Select(line => line.SkipWhile(word => !IsProgram(word)))
                 .LastOrDefault(line => line.Any())?.ToList() ?? [];
         flags.SetArguments(words);
         flags.Mounts = [];
@@ -135,12 +158,6 @@ internal static partial class EtcdFile
             if ((Text(mount, "mountPath"), Text(volume, "hostPath", "path")) is not ({ } inside, { } root)) continue;
             flags.Mounts.Add((inside.TrimEnd('/'), $"{root.TrimEnd('/')}/{Text(mount, "subPath")}".TrimEnd('/')));
         }
-
-        // Variables that refer to each other could otherwise grow without bound.
-        string Expand(string value) => Reference.Replace(value, match =>
-            !variables.TryGetValue(match.Groups[1].Value, out var known) ? match.Value
-            : (expanded += known.Length) <= MaxBytes ? known
-            : throw new FormatException($"its variables expand to more than {MaxBytes} characters"));
     }
 
     private static YamlNode? At(YamlNode? node, params string[] path) => path.Aggregate(
@@ -160,6 +177,9 @@ internal static partial class EtcdFile
     [GeneratedRegex("(?m)^(kind|apiVersion):")]
     private static partial Regex Manifest { get; }
 
-    [GeneratedRegex(@"\$\((\w+)\)")]
-    private static partial Regex Reference { get; }
+    [GeneratedRegex(@"\$\((?<name>\w+)\)")]
+    private static partial Regex PodVariable { get; }
+
+    [GeneratedRegex(@"\$(?<name>\w+)|\$\{(?<name>\w+)\}")]
+    private static partial Regex ShellVariable { get; }
 }

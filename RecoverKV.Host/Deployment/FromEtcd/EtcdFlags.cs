@@ -34,8 +34,11 @@ internal sealed class EtcdFlags
     }
 
     /// <summary>Takes the flags of a command line, which Go writes with one dash or two.</summary>
+    /// <exception cref="FormatException">An argument is a variable, which may stand for further flags.</exception>
     public void SetArguments(IReadOnlyList<string> arguments)
     {
+        if (arguments.FirstOrDefault(argument => argument.StartsWith('$')) is { } variable)
+            throw new FormatException($"etcd's command has {variable}; write it out in a copy of the file");
         for (var i = 0; i < arguments.Count; i++)
         {
             if (arguments[i] is not ['-', ..] || arguments[i].TrimStart('-').Split('=', 2) is not [not "", ..] parts)

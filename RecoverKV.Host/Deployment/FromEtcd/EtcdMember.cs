@@ -19,11 +19,13 @@ internal sealed partial class EtcdMember
         _flags = flags;
         if (flags.Text("config-file") is { } file)
             throw new FormatException($"etcd takes all its settings from {file}; name that file instead");
-        Peer = Urls("initial-advertise-peer-urls", DefaultPeerUrl).Find(url => !IsWildcard(url))
+        var peers = Urls("initial-advertise-peer-urls") is [_, ..] given
+            ? given
+            : Urls("listen-peer-urls", DefaultPeerUrl);
+        Peer = peers.Where(url => !IsWildcard(url)).OrderBy(url => Hosts.IsLoopback(url.Host)).FirstOrDefault()
             ?? throw flags.Invalid("initial-advertise-peer-urls", "an address at which other machines reach it");
         Cluster = [.. flags.List("initial-cluster").Select(entry => entry.Split('=', 2))
             .Select(parts => (parts[0], ListenUrl.Parse(parts[^1])?.Endpoint))];
-        // Debian's unit names a member after its host.
         Name = flags.Text("name") ?? Cluster.Find(one => one.Endpoint == Peer.Endpoint).Name ?? "default";
         Advertised = Urls("advertise-client-urls", DefaultClientUrl);
         AddPorts();
@@ -51,6 +53,9 @@ internal sealed partial class EtcdMember
     public List<(string Name, string? Endpoint)> Cluster { get; }
 
     public List<ListenUrl> Advertised { get; }
+
+    /// <summary>Whether other machines can connect without a certificate.</summary>
+    public bool IsOpen { get; private set; }
 
     /// <summary>Lines of HOCON, below <c>recoverkv</c>.</summary>
     public List<string> Settings { get; } = [];
@@ -88,6 +93,8 @@ internal sealed partial class EtcdMember
         if (metrics is not []) Set("etcd.metrics-listen", ListOf(metrics.Distinct()));
         if (listen.Exists(url => !url.Tls && !Hosts.IsLoopback(url.Host))) Set("auth.passwords-without-tls", "on");
         if (_flags.Number("auth-token-ttl") is > 0 and var seconds) Set("auth.token-ttl", $"{seconds}s");
+        IsOpen = listen.Exists(
+            url => !Hosts.IsLoopback(url.Host) && (!url.Tls || _flags.Text("trusted-ca-file") is null));
         if (listen.Concat(metrics).Any(url => url.Tls))
         {
             AddCertificates();

@@ -1,16 +1,17 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace RecoverKV.Host.Deployment.FromEtcd;
 
 /// <summary>Splits text as a shell or systemd does, with quotes, comments and continued lines. It expands nothing.
 /// </summary>
-internal static class ShellWords
+internal static partial class ShellWords
 {
     /// <summary>The words of each line that has any.</summary>
     /// <exception cref="FormatException">A quote is not closed.</exception>
     public static IEnumerable<List<string>> Lines(string text)
     {
-        text = text.ReplaceLineEndings("\n") + "\n";
+        text = CommentsAfterContinuation.Replace(text.ReplaceLineEndings("\n") + "\n", "");
         List<string> words = [];
         StringBuilder? word = null;
         var quote = '\0';
@@ -50,4 +51,8 @@ internal static class ShellWords
 
         if (quote != '\0') throw new FormatException($"a {quote} is not closed");
     }
+
+    // For systemd, the line goes on after them.
+    [GeneratedRegex(@"(?<=\\\n)([ \t]*[#;].*\n)+")]
+    private static partial Regex CommentsAfterContinuation { get; }
 }

@@ -66,12 +66,14 @@ public sealed class FromEtcdSpec : IDisposable
     private const string Unit = """
         [Service]
         ; A comment's quote.
-        Environment="ETCD_NAME=cp1" ETCD_DATA_DIR=/var/lib/etcd
+        Environment="TLS=--client-cert-auth --key-file=/etc/ssl/etcd/server.key" ETCD_DATA_DIR=/var/lib/etcd
+        Environment=ETCD_NAME=%H ETCD_INITIAL_CLUSTER=cp1=https://10.0.0.1:2380
         ExecStart=/usr/local/bin/etcd \
           --advertise-client-urls https://10.0.0.1:2379 --initial-advertise-peer-urls https://10.0.0.1:2380 \
           --listen-client-urls https://127.0.0.1:2379,https://10.0.0.1:2379 \
-          -listen-metrics-urls=http://127.0.0.1:2381 --client-cert-auth \
-          --cert-file=/etc/ssl/etcd/server.crt --key-file=/etc/ssl/etcd/server.key \
+        # --old \
+          -listen-metrics-urls=http://127.0.0.1:2381 $TLS \
+          --cert-file=/etc/ssl/etcd/server.crt \
           --trusted-ca-file=/etc/ssl/etcd/ca.crt --peer-cert-file=/etc/ssl/etcd/peer.crt \
           --quota-backend-bytes=8589934592 --max-request-bytes=10485760 --auto-compaction-retention=1.5h
         """;
@@ -81,7 +83,7 @@ public sealed class FromEtcdSpec : IDisposable
         name: 'cp1'
         data-dir: /var/lib/etcd
         advertise-client-urls: https://10.0.0.1:2379
-        initial-advertise-peer-urls: https://10.0.0.1:2380
+        listen-peer-urls: https://127.0.0.1:2380,https://10.0.0.1:2380
         listen-client-urls: [https://127.0.0.1:2379, "https://10.0.0.1:2379"]
         listen-metrics-urls: http://127.0.0.1:2381
         quota-backend-bytes: 8.589934592e+09
@@ -107,6 +109,7 @@ public sealed class FromEtcdSpec : IDisposable
     [InlineData(Manifest)]
     [InlineData(Variables)]
     [InlineData(Unit)]
+    [InlineData($"{Variables}\nEnvironment=ETCD_NAME=other\nEnvironmentFile=-/e\nExecStart=/bin/etcd $DAEMON_ARGS")]
     [InlineData(Configuration)]
     public async Task Each_kind_of_file_gives_the_same_node_however_it_is_saved(string text)
     {
@@ -170,8 +173,9 @@ public sealed class FromEtcdSpec : IDisposable
     public async Task Certificates_admit_and_name_the_clients_that_they_do_in_etcd(
         string lines, bool areRequired, bool areUsers)
     {
-        await InitAsync(Plain("a", 1, $"ETCD_CERT_FILE=/c\nETCD_KEY_FILE=/k\n{lines}", "https"));
+        var run = await InitAsync(Plain("a", 1, $"ETCD_CERT_FILE=/c\nETCD_KEY_FILE=/k\n{lines}", "https"));
 
+        Assert.Equal(!areRequired, run.Error.Contains("clients need no certificate"));
         var etcd = Load("a").Etcd;
         Assert.Equal((areRequired, areUsers), (etcd.OwnTls!.ClientsNeedCertificates, etcd.HasCertificateUsers));
     }
@@ -192,6 +196,7 @@ public sealed class FromEtcdSpec : IDisposable
     [InlineData("ETCD_MAX_REQUEST_BYTES=104857600", "at most 31 MiB")]
     [InlineData("ETCD_AUTO_COMPACTION_RETENTION=1d", "a duration such as")]
     [InlineData("ETCD_CONFIG_FILE=/etc/etcd.yaml", "name that file instead")]
+    [InlineData("ExecStart=/bin/etcd --debug $MORE", "command has $MORE")]
     [InlineData("ETCD_NAME=\"open", "is not closed")]
     public Task A_setting_that_cannot_be_kept_is_refused(string lines, string message) =>
         AssertRefusedAsync(message, Plain("a", 1, $"ETCD_CERT_FILE=/c\nETCD_KEY_FILE=/k\n{lines}", "https"));
@@ -202,6 +207,7 @@ public sealed class FromEtcdSpec : IDisposable
         await AssertRefusedAsync("has no settings of etcd", "# ETCD_NAME=a");
         await AssertRefusedAsync("not valid YAML at line 2", "name: a\n\tdata-dir: b");
         await AssertRefusedAsync("nested more than", new string('[', 100_000));
+        await AssertRefusedAsync("also reads /etc/default/etcd", $"{Unit}\nEnvironmentFile=-/etc/default/etcd");
         await AssertRefusedAsync("container of etcd, got 0", "kind: Service");
         await AssertRefusedAsync("hostPath volume", Manifest.Replace("mountPath: /pki", "mountPath: /pk"));
         await AssertRefusedAsync(
