@@ -37,9 +37,11 @@ internal sealed class ImportedUsers
             var (state, effect) = _state.IsEnabled
                 ? ("authentication is enabled, with etcd's users", "add their administrator")
                 : (open, LacksRoot(Principal.Root) ? "cannot enable it, because root lacks its role" : "enable it");
-            return $"note: {state}; nodes with auth.initial-root {effect}" + (LacksRoot(ClusterDirectory.Admin)
+            var namesake = LacksRoot(ClusterDirectory.Admin)
                 ? $". etcd's user {ClusterDirectory.Admin} does not get the role root, so use `init --admin root`"
-                : "");
+                : "";
+            return $"note: {state}. In a default key space, nodes with `members` and auth.initial-root {effect}"
+                + namesake;
         }
     }
 

@@ -31,8 +31,9 @@ internal static class SnapshotTarget
         bolt.Add(EtcdLayout.Meta, (EtcdLayout.CompactionFinished, EtcdLayout.Revision(random.Below(50))));
         bolt.Add(EtcdLayout.Leases, (EtcdLayout.Number(1), new StoredLease { Id = 1, Seconds = 9 }.ToByteArray()));
         bolt.Add(EtcdLayout.Auth, (EtcdLayout.AuthEnabled, [1]));
-        bolt.Add(EtcdLayout.Users, ([.. root], new StoredUser { Password = root, Roles = { root } }.ToByteArray()));
-        var role = new StoredRole { Permissions = { new Permission { Key = root } } };
+        var user = new StoredUser { Name = root, Password = root, Roles = { root } };
+        bolt.Add(EtcdLayout.Users, ([.. root], user.ToByteArray()));
+        var role = new StoredRole { Name = root, Permissions = { new Permission { Key = root } } };
         bolt.Add(EtcdLayout.Roles, ([.. root], role.ToByteArray()));
         bolt.Add(EtcdLayout.Alarms);
         bolt.Finish();

@@ -25,6 +25,7 @@ kind: ClusterConfiguration
 kubernetesVersion: v1.34.0
 etcd:
   local:
+    imageTag: 3.5.16-0
     extraArgs:
       - {name: initial-cluster, value: "cp1=https://10.0.0.1:2380,cp2=https://10.0.0.2:2380,cp3=https://10.0.0.3:2380"}
 END
@@ -79,7 +80,8 @@ renew() {
   wait_for renewed
   { on 1 "sed '/^etcd:/,\$d' kubeadm.yaml"; block yaml kubeadm; } | on 1 'cat > external.yaml'
   on 1 "kubeadm config validate --config external.yaml && kubeadm init phase etcd local --config external.yaml &&
-    [ ! -e /etc/kubernetes/manifests/etcd.yaml ] && ! kubeadm certs renew etcd-server --config external.yaml"
+    [ ! -e /etc/kubernetes/manifests/etcd.yaml ] &&
+    kubeadm certs renew etcd-server --config external.yaml | grep MISSING"
 }
 
 rebuild() {

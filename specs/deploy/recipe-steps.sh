@@ -17,4 +17,4 @@ block() { awk -v start="\`\`\`$1" '/^```/ {if (inside) exit; inside = ($0 == sta
   "$checkout/docs/operate/$2.md"; }
 
 # Runs the commands under the heading $1 of the page $2. A loop does not fail by itself, so its steps must not either.
-follow() { admin "$(commands "$1" "$2" | sed 's/^done$/  [ $? -eq 0 ]\ndone/')"; }
+follow() { admin "$(commands "$1" "$2" | sed 's/^done/  [ $? -eq 0 ] || exit\n&/')"; }

@@ -13,7 +13,7 @@ check() {
   code=$?
   set -e
   if [ $code -eq 0 ]; then echo "ok - $1"; return; fi
-  tail -n 60 "$work/log" "$work"/{machines/*/var/log/{recoverkv,patroni},guest*}.log 2> /dev/null || true
+  tail -n 60 "$work/log" "$work"/{machines/*/var/log/{recoverkv,patroni,kubelet},guest*}.log 2> /dev/null || true
   echo "not ok - $1"
   exit 1
 }

@@ -126,6 +126,8 @@ public class NodeSettingsSpec
         { "etcd.port-in-use", "fail", "warn", s => s.Etcd.IsOptional },
         { "etcd.version", "3.7.0", "3.5.13", s => s.Etcd.Version },
         { "etcd.snapshot-format", "etcd", "recoverkv", s => s.Etcd.HasEtcdSnapshots },
+        { "etcd.certificate-users", "on", "off", s => s.Etcd.HasCertificateUsers },
+        { "etcd.status-needs-login", "off", "on", s => s.Etcd.StatusNeedsLogin },
         { "etcd.space-domain", "", "kv.example.com", s => s.Etcd.SpaceDomain },
         { "etcd.space-port-offset", "0", "1", s => s.Etcd.SpacePortOffset },
         { "http.enabled", "off", "on", s => s.Http.Enabled },
@@ -197,7 +199,8 @@ public class NodeSettingsSpec
     public void The_keys_above_are_all_that_there_are() => Assert.Equal(
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
-            "grpc.user", "actors.user", "auth.initial-root",
+            "grpc.user", "actors.user", "auth.initial-root", "etcd.listen", "etcd.metrics-listen", "etcd.certificate",
+            "etcd.key", "etcd.authority", "etcd.client-certificates",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
             "archive.url", "archive.key-file", "archive.encryption", "archive.interval", "archive.retention",

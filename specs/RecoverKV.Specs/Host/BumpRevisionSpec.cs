@@ -40,7 +40,7 @@ public sealed class BumpRevisionSpec : IDisposable
         var (code, error) = await RunAsync(command, "--bump-revision", $"{Bump}");
         Assert.Equal(0, code);
         var warning = command == "restore" ? "recoverkv: warning: a backup does not show what an archive has.*\n" : "";
-        Assert.Matches($"^recoverkv: the new cluster continues.*\n{warning}$", error);
+        Assert.Matches($"^{NeedsNote(command)}recoverkv: the new cluster continues.*\n{warning}$", error);
 
         var state = Load();
         Assert.Equal((11 + Bump, 11 + Bump, _source.Digest), (state.Revision, state.Applied.Value, state.Digest));
@@ -61,7 +61,7 @@ public sealed class BumpRevisionSpec : IDisposable
     {
         var (code, error) = await RunAsync(command);
         Assert.Equal(0, code);
-        Assert.Matches("^recoverkv: warning: .*revision 11 .*--bump-revision.*\n$", error);
+        Assert.Matches($"^{NeedsNote(command)}recoverkv: warning: .*revision 11 .*--bump-revision.*\n$", error);
         Assert.Equal(ReadStatus.Done, ReadAt(Load(), 5).Status);
     }
 
@@ -87,6 +87,9 @@ public sealed class BumpRevisionSpec : IDisposable
         Assert.EndsWith(
             "at most 5", Assert.Throws<BadBackupException>(() => info.Bumped(6)).Message, StringComparison.Ordinal);
     }
+
+    private static string NeedsNote(string command) =>
+        command == "restore" ? "recoverkv: note: the data takes 1 MiB .*\n" : "";
 
     private static ScanReply ReadAt(KeyValueState state, long revision) => state.Answer(
         new ScanRequest(
