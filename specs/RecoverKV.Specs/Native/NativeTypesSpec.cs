@@ -63,7 +63,7 @@ public sealed class NativeTypesSpec(BothPrograms both)
     [InlineData("emit")]
     [InlineData("System.Net.Mail.MailMessage, System.Net.Mail")]
     [InlineData("System.Globalization.KoreanLunisolarCalendar, System.Private.CoreLib")]
-    [InlineData("System.Text.StringBuilder, System.Private.CoreLib")]
+    [InlineData("System.Diagnostics.Stopwatch, System.Private.CoreLib")]
     [InlineData("System.Collections.Generic.Dictionary`2[System.Decimal,System.Char]")]
     public async Task A_caught_exception_for_missing_code_is_reported(string lacking)
     {
