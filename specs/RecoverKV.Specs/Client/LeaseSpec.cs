@@ -61,7 +61,12 @@ public sealed class LeaseSpec
         await using var cluster = new FakeCluster(3);
         await using var client = await cluster.ConnectAsync();
         await client.GrantLeaseAsync(s_hour, 7, keepAlive: false);
-        (cluster.Epoch, cluster.Sequencer) = (2, "n3");
+        // Any earlier, and the client could learn of it from a view that it has asked for.
+        cluster.Intercept = (_, message, _) =>
+        {
+            if (message is LeaseRequest) (cluster.Epoch, cluster.Sequencer) = (2, "n3");
+            return false;
+        };
 
         Assert.NotNull(await client.GetLeaseAsync(7));
         Assert.Equal(["n1", "n3"], cluster.Log.Where(l => l.Message is LeaseRequest).Select(l => l.Node).Distinct());
