@@ -62,10 +62,8 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     {
         var (volume, limit) = (new DriveInfo(directory), share ?? quota ?? long.MaxValue);
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
-        var (used, file, log, quarantined) = Used();
-        // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
-        var forCheckpoint = Math.Max(0, most - log) + Math.Max(0, most - file);
-        var shared = Shared?.Claim(used, forCheckpoint);
+        var ((used, quarantined), forCheckpoint) = (Used(), ForCheckpoint(most));
+        var shared = Shared?.Claim(used, () => ForCheckpoint(most));
         var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         var needed = reserve + forCheckpoint;
         // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
@@ -145,10 +143,18 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
             _preallocatedAt = log.Length;
     }
 
-    // Includes retired and quarantined files.
-    private (long All, long File, long Log, long Quarantined) Used()
+    // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
+    private long ForCheckpoint(long most)
     {
-        long all = 0, store = 0, log = 0, quarantined = 0;
+        var file = new FileInfo(Path.Combine(directory, CheckpointFile.Name));
+        return Math.Max(0, most - CheckpointWal.LengthOf(file.FullName))
+            + Math.Max(0, most - (file.Exists ? file.Length : 0));
+    }
+
+    // Includes retired and quarantined files.
+    private (long All, long Quarantined) Used()
+    {
+        long all = 0, quarantined = 0;
         foreach (var file in DirectoryContents.AllFiles(directory))
         {
             if (file.FullName == _reserve) continue;
@@ -157,11 +163,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
             all += length;
             if (file.DirectoryName != directory || file.Name.Contains(".damaged", StringComparison.Ordinal))
                 quarantined += length;
-            else if (file.Name == CheckpointFile.Name) store = length;
-            else if (file.Name == CheckpointFile.Name + "-wal") log = length;
         }
 
-        return (all, store, log, quarantined);
+        return (all, quarantined);
     }
 
     private static string Words(long left, string of, long needed) => string.Create(

@@ -13,8 +13,9 @@ internal interface ISharedVolume
     int Sharers { get; }
 
     /// <summary>Reports the size of the replica's files, and what its next checkpoint may add. Kept data gives way to
-    /// that. Returns null if the replica has the node to itself.</summary>
-    VolumeShare? Claim(long used, long forCheckpoint);
+    /// that. Returns null if the replica has the node to itself. The function measures the latter, on any
+    /// thread.</summary>
+    VolumeShare? Claim(long used, Func<long> forCheckpoint);
 
     /// <summary>Deletes kept data until so many more bytes fit, or none is left.</summary>
     void MakeRoom(long bytes);

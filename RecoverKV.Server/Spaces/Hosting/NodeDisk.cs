@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
@@ -13,8 +14,9 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     private const long MiB = 1024 * 1024, ToleratedGrowth = MiB;
 
     private readonly UsageWarning _warning = new("disk", log);
+    private readonly ConcurrentDictionary<Account, (long Bytes, Func<long> Measure)> _claims = [];
     private long _used, _forCheckpoints;
-    private int _accounts, _sharers;
+    private int _sharers;
     private volatile bool _isShort;
 
     /// <summary>The size of the running replicas' files.</summary>
@@ -38,9 +40,11 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     public long Surplus()
     {
         var (free, needed, total) = Measure();
-        // The margin is for what is written between two measurements.
-        return free - needed - Math.Clamp(total / 8, 32 * MiB, 1024 * MiB);
+        return free - needed - MarginOf(total);
     }
+
+    // For what is written between two measurements.
+    private static long MarginOf(long total) => Math.Clamp(total / 8, 32 * MiB, 1024 * MiB);
 
     /// <inheritdoc cref="ISharedVolume.MakeRoom"/>
     public void MakeRoom(long bytes)
@@ -53,8 +57,9 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     /// <param name="data">The size of the replica's keys and values, and whether it has served.</param>
     public Account Open(Func<(long Bytes, bool HasServed)> data)
     {
-        Interlocked.Increment(ref _accounts);
-        return new Account(this, data);
+        var account = new Account(this, data);
+        _claims[account] = (0, static () => 0);
+        return account;
     }
 
     private (long Free, long Needed, long Total) Measure()
@@ -63,14 +68,22 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         var (free, total) = (volume.AvailableFreeSpace, volume.TotalSize);
         // A replica needs up to two reserves by itself. The fourth keeps the state from flapping.
         var needed = Sharers * (Volatile.Read(ref _forCheckpoints) + (_isShort ? 4 : 3) * DiskQuota.ReserveOf(total));
+        if (free < needed + MarginOf(total)) needed -= Sharers * WrittenSinceClaims();
         Free = Math.Max(0, free + kept.Bytes - needed) / Sharers;
         return (free, needed, total);
+    }
+
+    // A checkpoint that is being written would otherwise count twice. Only the few largest claims are measured again.
+    private long WrittenSinceClaims()
+    {
+        var least = Volatile.Read(ref _forCheckpoints) / 16;
+        return _claims.Values.Where(claim => claim.Bytes > least).Sum(claim => claim.Bytes - claim.Measure());
     }
 
     private VolumeShare? Share()
     {
         MakeRoom(0);
-        var ((free, needed, _), isShared) = (Measure(), Volatile.Read(ref _accounts) > 1);
+        var ((free, needed, _), isShared) = (Measure(), _claims.Count > 1);
         var isShort = _isShort = isShared && free < needed;
         _warning.Update(isShared ? Used : 0, Used + Free);
         return isShared || kept.Bytes > 0
@@ -88,9 +101,10 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         public int Sharers => node.Sharers;
 
         /// <inheritdoc/>
-        public VolumeShare? Claim(long used, long forCheckpoint)
+        public VolumeShare? Claim(long used, Func<long> forCheckpoint)
         {
-            Set(used, forCheckpoint);
+            Set(used, forCheckpoint());
+            node._claims[this] = (_forCheckpoint, forCheckpoint);
             var (share, (bytes, hasServed)) = (node.Share(), data());
             var growth = bytes - _baseline.Update(bytes, isShort: share?.Floor > 0, hasServed);
             return share is null || growth > ToleratedGrowth ? share : share with { Floor = 0 };
@@ -102,7 +116,7 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         public void Close()
         {
             Set(0, 0);
-            Interlocked.Decrement(ref node._accounts);
+            node._claims.TryRemove(this, out _);
         }
 
         private void Set(long used, long forCheckpoint)
