@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.State;
 
@@ -34,7 +35,7 @@ internal sealed class Watch(ICaller caller, WatchRequest request)
 
     public bool Wants(bool isPut) => isPut ? !request.WithoutPuts : !request.WithoutDeletes;
 
-    public WatchChange Tailored(in WatchChange change) => request.Previous ? change : change with { Previous = null };
+    public bool WantsPrevious => request.Previous;
 }
 
 /// <summary>
@@ -82,7 +83,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     private readonly WatchIndex _present = new();
     private readonly WatchIndex _late = new();
     private readonly HashSet<Watch> _allLate = [];
-    private readonly List<Watch> _found = [];
+    private readonly List<Watch> _found = [], _reading = [], _passed = [];
     private readonly HashSet<Watch> _toNotify = [];
 
     private long _bytes;
@@ -267,20 +268,10 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (_allLate.Count == 0 || state.IsPaused) return;
         // A single client can have very many watches.
         if (_watches.Count < _allLate.Count && !_watches.Keys.Any(caller => caller.TakesMore)) return;
-        var reading = _allLate.Where(w => w.Caller.TakesMore).ToArray();
-        if (reading.Length == 0) return;
-        foreach (var watch in reading.Where(w => w.Next < History.First).ToArray())
-        {
-            End(watch.Caller, watch.Id);
-            notify(watch.Caller, new WatchAnswer(watch.Id, WatchStatus.Compacted, [], state.Compacted));
-        }
-
-        reading = [.. reading.Where(w => w.Next >= History.First)];
-        if (reading.Length == 0) return;
-        if (!reading.Any(w => w.Next >= _reader)) _reader = 0;
-        reading = [.. reading.Where(w => w.Next >= _reader)];
-        foreach (var watch in reading) watch.IsReading = true;
-        var number = ReadHistory(reading);
+        var reading = _reading;
+        var first = SelectReading();
+        if (reading.Count == 0) return;
+        var number = ReadHistory(reading, first);
         var bytes = 0L;
         foreach (var watch in reading)
         {
@@ -305,15 +296,49 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             _present.Add(watch);
         }
 
+        reading.Clear();
         _toNotify.Clear();
     }
 
+    // Selects the late watches of this step, and returns the first change that they need. It visits each only once,
+    // because a step may serve a hundred of many thousands.
+    private long SelectReading()
+    {
+        var first = long.MaxValue;
+        foreach (var watch in _allLate)
+        {
+            if (!watch.Caller.TakesMore) continue;
+            if (watch.Next < History.First)
+            {
+                End(watch.Caller, watch.Id);
+                notify(watch.Caller, new WatchAnswer(watch.Id, WatchStatus.Compacted, [], state.Compacted));
+            }
+            else if (watch.Next >= _reader) Select(watch);
+            else _passed.Add(watch);
+        }
+
+        if (_reading.Count == 0 && _passed.Count > 0)
+        {
+            _reader = 0;
+            _passed.ForEach(Select);
+        }
+
+        _passed.Clear();
+        return first;
+
+        void Select(Watch watch)
+        {
+            (watch.IsReading, first) = (true, Math.Min(first, watch.Next));
+            _reading.Add(watch);
+        }
+    }
+
     // Collects the changes of one step, and returns the number of the first one that it has not read.
-    private long ReadHistory(Watch[] reading)
+    private long ReadHistory(List<Watch> reading, long first)
     {
         // Watches that do not read, such as those of a stalled client, must not use up the step.
-        var index = 2 * reading.Length < _late.Count ? IndexOfReading(reading) : _late;
-        var (number, bytes, copied) = (reading.Min(w => w.Next), 0L, 0L);
+        var index = 2 * reading.Count < _late.Count ? IndexOfReading(reading) : _late;
+        var (number, bytes, copied) = (first, 0L, 0L);
         long? nextTurn = null;
         for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes && copied < MaxBytesSent / 2;
             number++)
@@ -339,7 +364,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         return number;
     }
 
-    private static WatchIndex IndexOfReading(Watch[] watches)
+    private static WatchIndex IndexOfReading(List<Watch> watches)
     {
         var index = new WatchIndex();
         foreach (var watch in watches)
@@ -384,7 +409,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var after = state.Keys.After(number, change.Key);
         var item = after?.ToKeyValue()
             ?? new KeyValue(change.Key, default, 0, change.Revision, 0, 0, 0);
-        var watchChange = new WatchChange(item, change.Before?.ToKeyValue());
+        var watchChange = Form(item, change.Before?.ToKeyValue());
+        var plain = watchChange.Previous is null ? watchChange : Form(item, null);
         var watches = 0;
         foreach (var watch in _found)
         {
@@ -392,12 +418,19 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
             if (watch.IsLate && (watch.Next > number || !takes)) continue;
             if (watch.IsLate && watches >= Sharers && watch.Changes.Count == 0) continue;
-            watch.Changes.Add(watch.Tailored(watchChange));
+            watch.Changes.Add(watch.WantsPrevious ? watchChange : plain);
             _toNotify.Add(watch);
             watches++;
         }
 
         return (watches == 0 ? 0 : WatchesCodec.SizeOf(watchChange), watches);
+    }
+
+    private WatchChange Form(KeyValue item, KeyValue? previous)
+    {
+        var change = new WatchChange(item, previous);
+        var isShared = _found.Count > 1 && WatchesCodec.SizeOf(change) <= SharedChange.MaxBytes;
+        return isShared ? change with { Shared = new SharedChange() } : change;
     }
 
     // Sends the collected changes in pieces that fit in a message, and returns their total size. A piece may end within

@@ -42,14 +42,7 @@ internal static class WatchesCodec
             var mark = writer.Begin(1);
             writer.Int(1, answer.Id);
             writer.Int(2, (long)answer.Status);
-            foreach (var change in answer.Changes)
-            {
-                var inner = writer.Begin(3);
-                RangesCodec.Write(writer, 1, change.Item);
-                if (change.Previous is { } previous) RangesCodec.Write(writer, 2, previous);
-                writer.End(inner);
-            }
-
+            foreach (var change in answer.Changes) Write(writer, change);
             writer.Int(4, answer.Revision);
             writer.String(5, answer.Text);
             writer.Int(6, (long)answer.Error);
@@ -58,6 +51,21 @@ internal static class WatchesCodec
 
         if (replies.View is { } view) ClusterCodec.Write(writer, 2, view);
         return writer;
+    }
+
+    private static void Write(WireWriter writer, in WatchChange change)
+    {
+        if (change.Shared?.Native is { } encoded)
+        {
+            writer.Raw(encoded);
+            return;
+        }
+
+        var (start, mark) = (writer.Length, writer.Begin(3));
+        RangesCodec.Write(writer, 1, change.Item);
+        if (change.Previous is { } previous) RangesCodec.Write(writer, 2, previous);
+        writer.End(mark);
+        change.Shared?.Native = writer.Written[start..].ToArray();
     }
 
     /// <summary>Roughly the bytes that a change takes on the wire.</summary>

@@ -50,7 +50,17 @@ public enum WatchStatus
 /// <see cref="KeyValue.ModRevision"/>.</param>
 /// <param name="Previous">The version before, if that was asked for and there was one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = null);
+public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = null)
+{
+    /// <summary>Set on a node if other watches get the same change.</summary>
+    internal Wire.SharedChange? Shared { get; init; }
+
+    /// <inheritdoc/>
+    public bool Equals(WatchChange other) => Item == other.Item && Previous == other.Previous;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Item, Previous);
+}
 
 /// <summary>What a node tells of one watch.</summary>
 /// <param name="Id">The watch; 0: of all that are up to date on this connection.</param>

@@ -22,7 +22,10 @@ internal sealed class EtcdMethods
         _all.Add(EtcdMethod.Stream<Api.WatchRequest>(
             $"{Core}.Watch/Watch", ["watch"], Requests, admission, async (caller, requests, call, end) =>
             {
-                using var session = new WatchSession(backend, caller, call.BufferAsync, call.SendBufferedAsync);
+                using var session = new WatchSession(
+                    backend, caller,
+                    response => call.BufferAsync(call is Web.GrpcCall ? Responses.Encoded(response) : response),
+                    call.SendBufferedAsync);
                 await session.RunAsync(requests, end);
             }));
         AddLeases(leases);

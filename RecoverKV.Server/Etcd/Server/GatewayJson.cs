@@ -43,6 +43,7 @@ internal static class GatewayJson
     private static IEnumerable<string> Append(StringBuilder text, IMessage message)
     {
         var separator = "";
+        var sharesEvents = message is Api.WatchResponse response && Responses.SharesEvents(response);
         text.Append('{');
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
@@ -54,7 +55,9 @@ internal static class GatewayJson
             {
                 text.Append(separator);
                 separator = ",";
-                if (value is IMessage inner) foreach (var piece in Append(text, inner)) yield return piece;
+                if (sharesEvents && value is Api.Event { IsShared: true } shared)
+                    text.Append(shared.Json ??= string.Concat(Of(shared)));
+                else if (value is IMessage inner) foreach (var piece in Append(text, inner)) yield return piece;
                 else if (value is ByteString bytes) foreach (var piece in Append(text, bytes)) yield return piece;
                 else text.Append(Scalar(field, value));
                 if (text.Length >= Pieces.Size) yield return Take(text);

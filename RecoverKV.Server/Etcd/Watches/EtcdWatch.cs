@@ -106,7 +106,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         for (var bytes = 0L; sent < events.Count; response.Events.Add(events[sent++]))
         {
             var next = events[sent];
-            bytes += next.CalculateSize() + 4;
+            bytes += next.Size + 4;
             if (response.Events is not [.., var last]) continue;
             var continues = last.Kv.ModRevision == next.Kv.ModRevision;
             if (continues ? !Request.Fragment || bytes <= FragmentBytes : bytes <= ResponseBytes) continue;
@@ -121,7 +121,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     // so the native watch includes puts even if the client has filtered them out.
     private WatchChange WithPreviousRevision(WatchChange change) =>
         change.Previous is { } put && put.ModRevision == change.Item.ModRevision
-            ? change with { Previous = FirstChange(put).Previous }
+            ? new WatchChange(change.Item, FirstChange(put).Previous)
             : change;
 
     private WatchChange FirstChange(KeyValue put) =>
