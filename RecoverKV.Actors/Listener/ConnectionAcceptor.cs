@@ -4,7 +4,9 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Actors.Listener;
 
@@ -29,11 +31,39 @@ internal sealed class ConnectionAcceptor(
     ListenerContext context, FileDescriptorBudget descriptors, ClientListener clients, RateLimitedLog outsiderLog,
     RateLimitedLog peerLog)
 {
+    // The cost of the loop grows with its sockets, so a flood of connections stays off it.
+    private const int MaxHandshakesOnLoop = 8;
+
+    private readonly EventLoop _peers = new();
+    private int _handshakes;
+
+    /// <summary>Keeps the thread of the loop until the result is disposed. It would end whenever no read is pending.
+    /// </summary>
+    internal IDisposable? KeepLoop() =>
+        NodeThreads.Loop is null ? _peers.After(TimeSpan.MaxValue, static () => { }) : null;
+
     /// <summary>What the other side says first, once it has proven it; null if it is refused.</summary>
     internal async Task<AcceptedConnection?> HandshakeAsync(
         Socket socket, FrameReader incoming, CancellationToken limit)
     {
-        var stream = NodeSockets.StreamOf(socket);
+        try
+        {
+            var stream = Interlocked.Increment(ref _handshakes) <= MaxHandshakesOnLoop && NodeThreads.Loop is null
+                ? new AcceptedStream(socket, _peers)
+                : NodeSockets.StreamOf(socket);
+            var accepted = await HandshakeAsync(socket, stream, incoming, limit).ConfigureAwait(false);
+            if (accepted is not null) (stream as AcceptedStream)?.Take(accepted.Request.Role);
+            return accepted;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _handshakes);
+        }
+    }
+
+    private async Task<AcceptedConnection?> HandshakeAsync(
+        Socket socket, Stream stream, FrameReader incoming, CancellationToken limit)
+    {
         Secured? secured = null;
         AcceptedConnection? accepted = null;
         try

@@ -49,6 +49,7 @@ internal sealed class SocketTransport : Transport
     private readonly RateLimitedLog _warnings;
     private readonly RateLimitedLog _ofPeers;
     private Action _stopListening = static () => { };
+    private IDisposable? _loop;
     private volatile bool _ends;
     private Address? _local;
 
@@ -92,6 +93,7 @@ internal sealed class SocketTransport : Transport
         var servers = Bind(await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"));
         var listeners = servers.ConvertAll(server => new NodeSockets.Listener(server));
         _stopListening = () => listeners.ForEach(listener => listener.Dispose());
+        _loop = _acceptor.KeepLoop();
         var bound = ((IPEndPoint)servers[0].LocalEndPoint!).Port;
         var known = Config.GetString("public-hostname") is { Length: > 0 } other ? other : host;
         _local = new Address(
@@ -147,6 +149,7 @@ internal sealed class SocketTransport : Transport
         _context.Delays.Close();
         foreach (var link in _links.Keys) link.Disassociate(Ending, _log);
         _clients.Close();
+        _loop?.Dispose();
         return Task.FromResult(true);
     }
 
