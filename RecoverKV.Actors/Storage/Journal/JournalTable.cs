@@ -52,6 +52,7 @@ internal sealed class JournalTable : IDisposable
     /// <returns>The encoded size of the facts in bytes.</returns>
     public long Append(IReadOnlyCollection<IPersistentRepresentation> events)
     {
+        using var gathered = SyncsDataOnly ? WalDataSync.GatherWrites() : null;
         // A single statement needs no explicit transaction.
         long bytes = 0;
         using var transaction = events.Count > 1 ? _connection.BeginTransaction() : null;
