@@ -1,46 +1,6 @@
 package main
 
-import (
-	"fmt"
-	"time"
-)
-
-// join measures the time from the start of a fourth node's process to its first linearizable read, in an idle cluster.
-func join(c *cluster) ([]figure, error) {
-	const keys = 1000000
-	if err := fill(c.clients[0], 0, keys, 100); err != nil {
-		return nil, err
-	}
-	if err := prepareJoin(c); err != nil {
-		return nil, err
-	}
-	client, err := connect(c.clientURL(members))
-	if err != nil {
-		return nil, err
-	}
-	c.others = append(c.others, client)
-	start := time.Now()
-	if err := c.start(members); err != nil {
-		return nil, err
-	}
-	if err := c.awaitGet(client, keys-1); err != nil {
-		return nil, fmt.Errorf("the new node does not serve: %w", err)
-	}
-	seconds := time.Since(start).Seconds()
-	return []figure{{name: "Seconds until a new node serves, 1,000,000 keys", value: seconds, lowerIsBetter: true}}, nil
-}
-
-// prepareJoin makes both stores send a snapshot. A node of RecoverKV adds itself, within the measured time.
-func prepareJoin(c *cluster) error {
-	if c.kind == recoverKV {
-		return command(c.program, "checkpoint", "--timeout", "120", "--contact",
-			fmt.Sprintf("127.0.0.1:%d", c.peerPort(0))).Run()
-	}
-	// etcd refuses a change until its members have been connected for 5 s.
-	sleep(5 * time.Second)
-	_, err := c.clients[0].MemberAdd(running, []string{c.peerURL(members)})
-	return err
-}
+import "time"
 
 // idle measures an empty cluster that has served one put at each node.
 func idle(c *cluster) ([]figure, error) {

@@ -39,14 +39,16 @@ var rows = []row{
 	calls("puts", "Puts/s", 16, 100),
 	calls("puts", "Puts/s", 4, 100),
 	calls("puts", "Puts/s", 1, 100),
+	{name: "counts", run: putCounts, shared: true},
 	calls("gets", "Gets/s", 256, 0),
 	calls("gets", "Gets/s", 1, 0),
 	calls("mixed", "90% gets and 10% puts per second", 256, 10),
 	calls("mixed", "90% gets and 10% puts per second", 16, 10),
 	{name: "watches", run: manyWatches, shared: true},
 	{name: "idle", run: idle, minimal: true},
-	// The new member must copy a snapshot, and not replay the whole log.
-	{name: "join", run: join, etcdFlags: "--snapshot-count 1000"},
+	join("join", "1,000,000 keys", 1000000, 100),
+	join("large-keys", "10,000,000 keys", 10000000, 100),
+	join("large-values", "1 GB of 10 kB values", 100000, 10000),
 	{name: "kubernetes-updates", run: kubernetesUpdates},
 	{name: "kubernetes-lists", run: pagedLists},
 	fault("stop-follower", "Graceful stop and start of a follower", aFollower, restartGracefully),
@@ -84,7 +86,8 @@ func selectRows(list string) (selected []row, err error) {
 	for _, name := range strings.Split(list, ",") {
 		known := false
 		for _, r := range rows {
-			if name == "all" || name == "api" && r.bench == "" || strings.HasPrefix(r.name+"-", name+"-") {
+			inGroup := (name == "all" || name == "api" && r.bench == "") && !strings.HasPrefix(r.name, "large-")
+			if inGroup || strings.HasPrefix(r.name+"-", name+"-") {
 				known, wanted[r.name] = true, true
 			}
 		}

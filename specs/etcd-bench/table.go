@@ -69,10 +69,10 @@ func lines(r row, results []series) (text string) {
 		for _, s := range results {
 			median, least, most := s.summary(i, value)
 			cell, ratio := "not measured", median/base
-			if len(s) > 0 {
+			if !math.IsNaN(median) {
 				cell = number(median)
 			}
-			if len(s) > 1 {
+			if len(s) > 1 && !math.IsNaN(median) {
 				cell += fmt.Sprintf(" (%s to %s)", number(least), number(most))
 			}
 			if first.lowerIsBetter {

@@ -55,12 +55,7 @@ func (c *cluster) usagePer(count float64, earlier usage) usage {
 // syncs is how often a node has synced its log since its start, on average; 0 if the store has no metrics.
 func (c *cluster) syncs() (mean float64, err error) {
 	for i := 0; i < members && c.kind != minimal; i++ {
-		response, err := http.Get(c.clientURL(i) + "/metrics")
-		if err != nil {
-			return 0, err
-		}
-		metrics, err := io.ReadAll(response.Body)
-		_ = response.Body.Close()
+		metrics, err := c.metrics(i)
 		if err != nil {
 			return 0, err
 		}
@@ -68,6 +63,15 @@ func (c *cluster) syncs() (mean float64, err error) {
 		mean += sum(syncsLine, syncsLine.Find(metrics)) / members
 	}
 	return mean, nil
+}
+
+func (c *cluster) metrics(i int) ([]byte, error) {
+	response, err := http.Get(c.clientURL(i) + "/metrics")
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	return io.ReadAll(response.Body)
 }
 
 func sum(pattern *regexp.Regexp, text []byte) (total float64) {

@@ -53,6 +53,7 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
         using var process = Process.GetCurrentProcess();
         text.Gauge("process_resident_memory_bytes", Environment.WorkingSet);
         text.Counter("process_cpu_seconds_total", Environment.CpuUsage.TotalTime.TotalSeconds);
+        text.Counter("process_allocated_bytes_total", GC.GetTotalAllocatedBytes());
         text.Gauge("process_start_time_seconds", new DateTimeOffset(process.StartTime).ToUnixTimeSeconds());
         text.Gauge("process_open_fds", process.HandleCount);
         text.Gauge("process_max_fds", SilentConnections.Files.Limit);
@@ -109,6 +110,7 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
         }
 
         text.Counters("etcd_network_peer_sent_bytes_total", Each("To", peer => peer.Traffic.Sent));
+        text.Counters("etcd_network_peer_sent_messages_total", Each("To", peer => peer.Traffic.SentMessages));
         text.Counters("etcd_network_peer_received_bytes_total", Each("From", peer => peer.Traffic.Received));
         text.Counters("etcd_network_peer_sent_failures_total", Each("To", peer => peer.Failures));
         text.Histograms("etcd_network_peer_round_trip_time_seconds", Each("To", peer => peer.SampleRoundTrip()));
