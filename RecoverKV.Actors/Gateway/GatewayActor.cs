@@ -27,7 +27,7 @@ internal sealed class GatewayActor : UntypedActor
     private readonly NodeHost _host = NodeHost.Of(Context.System);
     private readonly SpaceAdmission _admission;
     private readonly Routes _to;
-    private bool _isRestartPlanned;
+    private PlannedRestart? _planned;
     private bool _hasFailed;
 
     // Null once the cluster is known to need no such set-up.
@@ -37,7 +37,7 @@ internal sealed class GatewayActor : UntypedActor
     public sealed record UseSequencer(IActorRef? Sequencer);
 
     /// <summary>From the replica: it is about to restart although nothing has failed, as when it joins.</summary>
-    public sealed record PlannedRestart;
+    public sealed record PlannedRestart(IActorRef Supervisor);
 
     /// <summary>From the sequencer: whether a full batch of writes is waiting.</summary>
     public sealed record Backlog(bool IsPresent);
@@ -147,14 +147,16 @@ internal sealed class GatewayActor : UntypedActor
                 _to.Sequencer = next.Sequencer;
                 break;
             case ReplicaActor.Ready ready:
-                (_to.Replica, _to.Sequencer, _isRestartPlanned) = (ready.Replica, null, false);
+                (_to.Replica, _to.Sequencer, _planned) = (ready.Replica, null, null);
                 Context.Watch(_to.Replica);
                 break;
-            case PlannedRestart:
-                _isRestartPlanned = true;
+            case PlannedRestart planned:
+                _planned = planned;
                 break;
             case Terminated terminated when terminated.ActorRef.Equals(_to.Replica):
-                (_to.Replica, _to.Sequencer, _hasFailed) = (null, null, !_isRestartPlanned);
+                (_to.Replica, _to.Sequencer, _hasFailed) = (null, null, _planned is null);
+                // The supervisor's pause is for failures.
+                _planned?.Supervisor.Tell(Akka.Pattern.BackoffSupervisor.StartChild.Instance);
                 break;
             case UnknownMessage unknown:
                 sender.Tell(new Unsupported(unknown.Manifest));

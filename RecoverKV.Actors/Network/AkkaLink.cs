@@ -37,7 +37,7 @@ internal sealed class AkkaLink : AssociationHandle, ILinkListener
     public override bool Write(ByteString payload)
     {
         Traffic?.AddSent(payload.Length);
-        return Link.Write(payload.Span);
+        return Link.Write(default, payload.Memory);
     }
 
     /// <inheritdoc/>

@@ -70,7 +70,7 @@ internal sealed class DiskReads(
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
         var (store, request, bytes) = (folder.Store, serve.Request, load.IsPresent ? PartBytes : LargePartBytes);
-        OwnThread.Run(() => CheckpointReader.Part(store, request.At, request.After, bytes)).PipeTo(
+        OwnThread.Run(() => CheckpointReader.Part(store, request.At, request.After, bytes, request.TakesRows)).PipeTo(
             self, success: part => new StateRead(serve, new StatePage(request.Epoch, request.Id, part?.Chunk)),
             failure: e => new Failed(e, true));
     }

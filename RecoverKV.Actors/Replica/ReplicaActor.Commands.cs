@@ -55,7 +55,7 @@ internal sealed partial class ReplicaActor
             case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
                 _log.Write(LogEvents.ClusterLimitsAdopted, "Using the key and value limits of the existing cluster");
                 _folder.KeepSmallLimits();
-                _gateway.Tell(new GatewayActor.PlannedRestart());
+                _gateway.Tell(new GatewayActor.PlannedRestart(Context.Parent));
                 break;
             case CheckpointWriter.Installed { Failure: { } why }:
                 _log.Write(
@@ -63,7 +63,7 @@ internal sealed partial class ReplicaActor
                     $"Cannot install the state received from a peer (will retry): {why.OneLine()}");
                 break;
             case CheckpointWriter.Installed:
-                _gateway.Tell(new GatewayActor.PlannedRestart());
+                _gateway.Tell(new GatewayActor.PlannedRestart(Context.Parent));
                 break;
             default:
                 return false;
@@ -207,7 +207,7 @@ internal sealed partial class ReplicaActor
                     _log.Write(
                         LogEvents.StateTransferFailed,
                         $"The state transfer from a peer failed (will retry): {lost.OneLine()}");
-                _core.StateTaken(Now, taken.Failure is null);
+                _receiver.Taken(Now, taken);
                 break;
             case CheckpointWriter.More:
                 _checkpoints.Next(Now);

@@ -88,7 +88,7 @@ internal sealed partial class ReplicaActor
                     _reads.Serve(serve);
                     break;
                 case Effect.TakeState take:
-                    _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk, !_load.IsPresent));
+                    _receiver.Take(take);
                     break;
                 case Effect.DropState:
                     _storeWriter.Tell(CheckpointWriter.Drop.Instance);

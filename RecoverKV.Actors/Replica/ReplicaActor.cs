@@ -51,6 +51,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private Checkpointer _checkpoints = null!;
     private DiskSpaceMonitor _room = null!;
     private DiskReads _reads = null!;
+    private StateReceiver _receiver = null!;
     private NodeReport _report = null!;
     private ReplicaTicks _ticks = null!;
     private AccessGate _gate = null!;
@@ -119,8 +120,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             IsSuccessor = folder.IsSuccessor,
         };
         (_core, _replay) = (new ReplicaCore(_options), new JournalReplay(folder));
+        var storage = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
         _storeWriter = Context.ActorOf(
-            Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId))
+            Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId, storage))
                 .WithDispatcher(AkkaConfig.StoreDispatcher),
             "store");
         _callers = new Callers(_core.Options.AnswerBytes, _access.Audit);
@@ -190,6 +192,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         };
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
+        _receiver = new StateReceiver(_core, _storeWriter, _load);
         _ticks = new ReplicaTicks(_core, Timers, Now, isOfSpace: _settings.Space is not null);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
         _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
@@ -255,13 +258,15 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Tick(TimeSpan now)
     {
-        if (_host.Space.ClaimMemory(_core.State.Bytes, _owner.Progress.HasServed) is var (quota, allowed))
+        var bytes = _core.State.Bytes + _receiver.Bytes;
+        if (_host.Space.ClaimMemory(bytes, _owner.Progress.HasServed) is var (quota, allowed))
             _core.SetMemoryQuota(quota, allowed);
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
         _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
         _archive?.Tick(now);
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
+        _receiver.Tick();
         _callers.Tick(now);
         _olderSequencer?.Tick(_core.IsForwarding);
         _load.Tick(now, _core.Committed);

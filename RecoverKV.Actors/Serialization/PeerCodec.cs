@@ -40,9 +40,17 @@ public static class PeerCodec
     {
         var writer = WireTypes.Writer();
         WireTypes.Write(writer, HeaderField, envelope.Header);
-        if (WritePathCodec.Handles(Manifest(envelope.Message))) WritePathCodec.Write(writer, envelope.Message);
-        else writer.Raw(PeerMapping.ToProto(envelope.Message).ToByteArray());
-        return writer.Written.ToArray();
+        if (WritePathCodec.Handles(Manifest(envelope.Message)))
+        {
+            WritePathCodec.Write(writer, envelope.Message);
+            return writer.Written.ToArray();
+        }
+
+        var body = PeerMapping.ToProto(envelope.Message);
+        var bytes = GC.AllocateUninitializedArray<byte>(writer.Length + body.CalculateSize());
+        writer.Written.CopyTo(bytes);
+        body.WriteTo(bytes.AsSpan(writer.Length));
+        return bytes;
     }
 
     /// <summary>

@@ -93,6 +93,7 @@ internal static class PeerMapping
             Id = m.Id,
             At = m.At.Value,
             After = m.After is { } after ? StateCodec.ToProto(after) : null,
+            TakesRows = m.TakesRows,
         },
         StatePage m => new Peer.StatePage
         {
@@ -153,7 +154,10 @@ internal static class PeerMapping
         "K" when Peer.Compacted.Parser.Parse(body) is var m =>
             new Compacted(new Epoch(m.Epoch), m.Id, new Uid(m.Checkpoint)),
         "S" when Peer.FetchState.Parser.Parse(body) is var m => new FetchState(
-            new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null),
+            new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null)
+        {
+            TakesRows = m.TakesRows,
+        },
         "s" when Peer.StatePage.Parser.Parse(StateCodec.Bounded(body, Peer.StatePage.ChunkFieldNumber)) is var m =>
             new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
         "I" => new Hello(

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Wire;
 using Peer = RecoverKV.Actors.Schema.Peer;
@@ -64,6 +65,7 @@ internal static class StateCodec
     public static Peer.StateChunk ToProto(StateChunk chunk) => new()
     {
         Keys = { chunk.Part.Keys.ConvertAll(ToProto) },
+        Rows = { chunk.Part.Rows.Select(row => Protobuf.Wrap(row.Records)) },
         Sessions = { chunk.Part.Sessions.Select(ToProto) },
         Next = chunk.Next is { } next ? ToProto(next) : null,
         Totals = ToProto(chunk.Totals),
@@ -78,6 +80,7 @@ internal static class StateCodec
         var part = new StatePart
         {
             Keys = { Capacity = m.Keys.Count },
+            Rows = [.. m.Rows.Select(row => KeyRow.Of(row.Memory))],
             Leases = [.. m.Leases.Select(FromProto)],
             History = [.. m.History.Select(row => new HistoryRow(row.First, row.Last, row.Changes.Memory))],
         };

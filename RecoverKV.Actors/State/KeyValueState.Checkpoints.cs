@@ -61,7 +61,7 @@ public sealed partial class KeyValueState
     internal void Restore(IEnumerable<AccessRecord> records) =>
         _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
 
-    /// <summary>R10: restores a lease into a new state. Leases must be restored before keys.</summary>
+    /// <summary>R10: restores a lease into a new state.</summary>
     /// <exception cref="FormatException">It has been restored already.</exception>
     internal void Restore(LeaseRecord lease)
     {
@@ -78,22 +78,29 @@ public sealed partial class KeyValueState
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest) =>
         _keys.Restore(key, value, fields, digest);
 
-    /// <summary>R10: restores the key history, after all keys.</summary>
+    /// <summary>R10: restores the key history, after all keys and leases.</summary>
     /// <param name="rows">The rows, in order.</param>
     /// <param name="totals">The checkpoint's totals.</param>
     /// <exception cref="FormatException">The history is malformed or incomplete.</exception>
     internal void Restore(IEnumerable<HistoryRow> rows, StateTotals totals)
     {
         _keys.Restored();
-        var isFirst = true;
-        foreach (var row in rows)
+        foreach (var row in rows) Restore(row);
+        if (_captured == 0) _keys.History.Begin(totals.LastChange + 1);
+        _captured = _keys.History.Last;
+    }
+
+    /// <summary>R10: restores one row of the key history ahead of the rest, after all keys and leases.</summary>
+    /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
+    internal void Restore(HistoryRow row)
+    {
+        if (_captured == 0)
         {
-            if (isFirst) _keys.History.Begin(row.First);
-            isFirst = false;
-            _keys.Restore(row);
+            _keys.Restored();
+            _keys.History.Begin(row.First);
         }
 
-        if (isFirst) _keys.History.Begin(totals.LastChange + 1);
+        _keys.Restore(row);
         _captured = _keys.History.Last;
     }
 

@@ -35,6 +35,10 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
 
     private const int MinSize = 4 * 1024;
     private const int MaxKept = 256 * 1024;
+
+    // Enough for a part of a state transfer.
+    private const int KeptForPeer = 4 * MaxKept;
+    private bool _isOfPeer;
     private byte[] _buffer = new byte[MinSize];
     private int _start;
     private int _end;
@@ -46,7 +50,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal Action<int>? Skipping { get; set; }
 
     /// <summary>The largest buffer that stays with the connection, and does not count toward the budget.</summary>
-    internal int Kept => _budget is null ? MaxKept : (int)Math.Clamp(_budget.MaxBytes / 512, MaxKept / 4, MaxKept);
+    internal int Kept => _isOfPeer ? KeptForPeer
+        : _budget is null ? MaxKept
+        : (int)Math.Clamp(_budget.MaxBytes / 512, MaxKept / 4, MaxKept);
 
     /// <summary>
     /// Whether <see cref="ReserveAsync"/> should precede <see cref="GetMemory"/>: a frame has filled the buffer, and
@@ -107,7 +113,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal void Trust(int frame)
     {
         Settle(0);
-        (_budget, MaxLength) = (null, frame);
+        (_budget, MaxLength, _isOfPeer) = (null, frame, true);
     }
 
     private void Settle(int bytes)

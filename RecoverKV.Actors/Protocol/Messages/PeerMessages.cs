@@ -251,7 +251,11 @@ public sealed record Compacted(Epoch Epoch, long Id, Uid Checkpoint) : PeerMessa
 /// <param name="Id">Comes back with the answer.</param>
 /// <param name="At">The uid of the checkpoint.</param>
 /// <param name="After">Where the part before ended; null for the first.</param>
-internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? After) : PeerMessage(Epoch);
+internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? After) : PeerMessage(Epoch)
+{
+    /// <summary>Whether the receiver knows <see cref="StatePart.Rows"/>, which 0.4.0 does not.</summary>
+    public bool TakesRows { get; init; }
+}
 
 /// <summary>R10: a part of a checkpoint.</summary>
 /// <param name="Epoch">The epoch of the request.</param>

@@ -105,7 +105,7 @@ internal sealed class StateTransfer(
         }
 
         transfer.SilentSince = context.Now;
-        transfer.Keys += chunk.Part.Keys.Count;
+        transfer.Keys += chunk.Part.KeyCount;
         transfer.Bytes += chunk.Part.Bytes;
         if (chunk.Next is null)
         {
@@ -204,7 +204,9 @@ internal sealed class StateTransfer(
     private void SendRequest(Transfer transfer)
     {
         transfer.SentAt = context.Now;
-        context.Send(transfer.Donor, new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter));
+        context.Send(
+            transfer.Donor,
+            new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter) { TakesRows = true });
     }
 
     private void Write(Transfer transfer, StateChunk chunk)

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -45,6 +46,12 @@ internal sealed class StatePart
     /// <summary>Keys that were put.</summary>
     public List<KeyRecord> Keys { get; } = [];
 
+    /// <summary>In a state transfer, these may take the place of <see cref="Keys"/>.</summary>
+    public List<KeyRow> Rows { get; init; } = [];
+
+    /// <summary>The number of keys in either format.</summary>
+    public int KeyCount => Keys.Count + Rows.Sum(row => row.Count);
+
     /// <summary>The ids of leases to remove. They may have been granted again since.</summary>
     public List<long> EndedLeases { get; init; } = [];
 
@@ -69,13 +76,13 @@ internal sealed class StatePart
     /// <summary>R16: the records of users and roles that were added or changed.</summary>
     public List<AccessRecord> Access { get; init; } = [];
 
-    /// <summary>What its records add to the digest of a state.</summary>
+    /// <summary>What its records add to the digest of a state. It must have no <see cref="Rows"/>.</summary>
     public ulong ComputeDigest() => Keys.Select(key => KeySpace.DigestOf(key))
         .Concat(Leases.Select(LeaseTable.DigestOf)).Concat(Access.Select(record => record.Digest))
         .Aggregate(0UL, (sum, digest) => sum + digest);
 
     /// <summary>The approximate size of the records.</summary>
-    public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length)
+    public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length) + Rows.Sum(r => (long)r.Records.Length)
         + History.Sum(r => (long)r.Bytes.Length) + 32L * Leases.Count
         + Sessions.Sum(s => s.Answers.Sum(SessionTable.Size)) + Access.Sum(r => (long)r.Bytes.Length);
 }

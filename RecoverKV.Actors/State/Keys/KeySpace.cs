@@ -19,6 +19,9 @@ internal sealed class KeySpace
     private readonly KeyTable _deleted = new();
     private readonly LeaseTable _leases;
 
+    // The slots of restored keys that have yet to be attached to their leases.
+    private List<int> _unbound = [];
+
     /// <param name="leases">The leases that keys can be attached to.</param>
     /// <param name="maxRemoved">R10: above this many deletions since a capture, the next capture is a full one.</param>
     public KeySpace(LeaseTable leases, int maxRemoved) =>
@@ -174,26 +177,36 @@ internal sealed class KeySpace
         : Within(range, false, point).LongCount(k => k.Record is not null);
 
     /// <summary>
-    /// R10: restores a key from a checkpoint; ascending order is fastest. Restore the leases first, and call
-    /// <see cref="Restored"/> after the last key.
+    /// R10: restores a key from a checkpoint; ascending order is fastest. Call <see cref="Restored"/> after the last
+    /// key and the last lease.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="value">Its value.</param>
     /// <param name="fields">Its metadata.</param>
     /// <param name="digest">What it adds to the digest.</param>
-    /// <exception cref="FormatException">Its lease does not exist.</exception>
     public void Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest)
     {
-        if (fields.Lease != 0 && _leases.Find(fields.Lease) is null)
-            throw new FormatException(
-                $"key {new Key(key.ToArray())} refers to lease {fields.Lease}, which does not exist");
         var slot = _keys.Append(key, value, fields);
-        _leases.Bind(slot, fields.Lease);
+        if (fields.Lease != 0) _unbound.Add(slot);
         Digest += digest;
     }
 
-    /// <summary>R10: indexes the restored keys, so that lookups find them.</summary>
-    public void Restored() => _keys.Index();
+    /// <summary>R10: indexes the restored keys, so that lookups find them, and attaches them to their leases.</summary>
+    /// <exception cref="FormatException">A key's lease does not exist.</exception>
+    public void Restored()
+    {
+        _keys.Index();
+        foreach (var slot in _unbound)
+        {
+            var lease = _keys.Fields(slot).Lease;
+            if (_leases.Find(lease) is null)
+                throw new FormatException(
+                    $"key {new Key(_keys.Key(slot))} refers to lease {lease}, which does not exist");
+            _leases.Bind(slot, lease);
+        }
+
+        _unbound = [];
+    }
 
     /// <summary>R10: restores a row of history, after all keys.</summary>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>

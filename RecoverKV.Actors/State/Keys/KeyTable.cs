@@ -156,12 +156,14 @@ internal sealed class KeyTable
         return slot;
     }
 
-    /// <summary>Adds all appended keys to the hash index.</summary>
-    public void Index()
+    /// <summary>Adds the keys that were appended since the last call to the hash index.</summary>
+    /// <param name="expected">How many keys there will be, which spares the index most of its growth. It has not been
+    /// verified, so it counts only as far as keys have arrived.</param>
+    public void Index(long expected = 0)
     {
-        const int Ahead = 16;
-        _byHash.EnsureCapacity(Count);
-        for (var slot = 0; slot < Count; slot++)
+        const int Ahead = 16, MaxFactor = 64;
+        _byHash.EnsureCapacity((int)Math.Clamp(expected, Count, Math.Min((long)MaxFactor * Count, int.MaxValue)));
+        for (var slot = _byHash.Count; slot < Count; slot++)
         {
             if (slot + Ahead < Count) _byHash.Prefetch((int)_slots[slot + Ahead].Change);
             ref var change = ref _slots[slot].Change;

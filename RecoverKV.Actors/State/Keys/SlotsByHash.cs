@@ -45,6 +45,8 @@ internal sealed class SlotsByHash
 
     public SlotsByHash() => AddBucket();
 
+    public int Count => _count;
+
     /// <summary>The slots with a hash. Nothing may change meanwhile.</summary>
     public Search Find(int hash) => new(this, hash);
 

@@ -52,6 +52,9 @@ internal sealed class CheckpointFile : IDisposable
     // Key history below this change number is compacted.
     private long _historyFrom;
 
+    // Whether the file has a rollback journal in place of its write-ahead log; see Take.
+    private bool _isTaking;
+
     // The number of keys converted or deleted in one batch.
     private const int SomeKeys = 4096;
 
@@ -143,6 +146,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <param name="all">Whether to discard the existing contents.</param>
     public void Begin(bool all)
     {
+        EndTaking();
         _log.Begin();
         BeginChanges(keepsKeys: !all);
         if (!all) return;
@@ -199,6 +203,7 @@ internal sealed class CheckpointFile : IDisposable
         }
 
         Keys.Write(part.Keys, areGone: false);
+        if (part.Rows.Count > 0) Keys.Append(part.Rows);
         foreach (var id in part.EndedLeases)
         {
             raw.sqlite3_bind_int64(_endLease ??= Prepare("DELETE FROM leases WHERE id = ?"), 1, id);
@@ -215,7 +220,8 @@ internal sealed class CheckpointFile : IDisposable
 
         if ((part.Access.Count > 0 || part.Sessions.Exists(s => s.Owner != 0)) && !HasAccess(_connection))
             JournalFile.Execute(_connection, CheckpointSchema.Access);
-        foreach (var session in part.Sessions) Put(session);
+        foreach (var session in part.Sessions)
+            Put((_isTaking ? CheckpointRows.Session(_connection, session.Id)?.With(session) : null) ?? session);
         foreach (var id in HasAccess(_connection) ? part.EndedAccess : [])
         {
             raw.sqlite3_bind_int64(_endAccess ??= Prepare("DELETE FROM access WHERE id = ?"), 1, id);
@@ -272,11 +278,14 @@ internal sealed class CheckpointFile : IDisposable
 
     /// <summary>
     /// R10: commits a part of a peer's state, so that it survives a process restart. A session may span several parts.
-    /// If <paramref name="hurries"/> is set, write-back is left to <see cref="Sync"/>.
+    /// If <paramref name="hurries"/> is set, it does not wait for the disk.
     /// </summary>
     /// <exception cref="FormatException">The file is receiving the state at another uid.</exception>
     public void Take(Uid at, StatePart part, bool hurries = false)
     {
+        // A write-ahead log would have every page written twice. A rollback journal gets only the few that change.
+        if (!_isTaking) JournalFile.Execute(_connection, "PRAGMA journal_mode = PERSIST");
+        _isTaking = true;
         BeginChanges();
         var of = CheckpointReader.IncomingOf(_connection);
         if (of is null)
@@ -285,23 +294,32 @@ internal sealed class CheckpointFile : IDisposable
                 $"CREATE TABLE incoming (uid INTEGER NOT NULL, keys INTEGER NOT NULL); "
                 + $"INSERT INTO incoming VALUES ({at.Value}, 0)"));
         else if (of != at) throw new FormatException($"the file is receiving the state at uid {of}, not at uid {at}");
-        for (var i = 0; i < part.Sessions.Count; i++)
-        {
-            if (CheckpointRows.Session(_connection, part.Sessions[i].Id) is { } begun)
-                part.Sessions[i] = begun.With(part.Sessions[i]);
-        }
-
         Put(part);
         JournalFile.Execute(_connection, string.Create(
-            CultureInfo.InvariantCulture, $"UPDATE incoming SET keys = keys + {part.Keys.Count}"));
+            CultureInfo.InvariantCulture, $"UPDATE incoming SET keys = keys + {part.KeyCount}"));
         JournalFile.Execute(_connection, "COMMIT");
-        // Copy now, or the log would hold the whole state. Damage from a power loss is detected when the transfer ends.
-        // Dirty pages left in memory would delay the journals whenever the whole disk is synced.
-        _log.MoveUnsynced(writesBack: !hurries);
+        // Damage from a power loss is detected when the transfer ends. Dirty pages left in memory would delay the
+        // journals whenever the whole disk is synced.
+        _log.WriteBackFile(waits: !hurries);
     }
 
     /// <inheritdoc cref="CheckpointWal.Sync"/>
-    public void Sync(bool hurries = false) => _log.Sync(hurries);
+    public void Sync(bool hurries = false)
+    {
+        EndTaking();
+        _log.Sync(hurries);
+    }
+
+    // The first statement deletes the rollback journal, and the last one creates the log.
+    private void EndTaking()
+    {
+        if (!_isTaking) return;
+        JournalFile.Execute(_connection, "PRAGMA journal_mode = DELETE");
+        JournalFile.Execute(_connection, "PRAGMA journal_mode = WAL");
+        FormatOf(_connection);
+        _log.Reopen();
+        _isTaking = false;
+    }
 
     /// <summary>R10: computes the totals of all records in the file.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>

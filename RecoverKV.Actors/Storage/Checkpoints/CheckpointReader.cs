@@ -76,31 +76,44 @@ internal static class CheckpointReader
     /// <param name="at">The required uid; null for any.</param>
     /// <param name="after">Where the previous part ended; null for the first.</param>
     /// <param name="maxBytes">The approximate size limit, which a single record may exceed.</param>
+    /// <param name="inRows">Whether the keys may be in <see cref="StatePart.Rows"/>.</param>
     /// <exception cref="FormatException">The data is damaged.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
-    public static (Uid At, StateChunk Chunk)? Part(string path, Uid? at, StateCursor? after, long maxBytes)
+    public static (Uid At, StateChunk Chunk)? Part(
+        string path, Uid? at, StateCursor? after, long maxBytes, bool inRows = false)
     {
         using var connection = OpenForReading(path);
         using var transaction = connection.BeginTransaction(deferred: true);
         if (CheckpointHead.Read(connection) is not { } head || at is not null && head.Base.Applied != at) return null;
         var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
-        var isLast = Fill(connection, part, after is not null, ref cursor, maxBytes);
+        inRows &= maxBytes >= 2 * CheckpointFile.PageBytes
+            && CheckpointFile.FormatOf(connection) >= CheckpointFile.FirstWithBlocks;
+        var isLast = Fill(connection, part, after is not null, inRows, ref cursor, maxBytes);
         return (head.Base.Applied, new StateChunk(part, isLast ? null : cursor, head.Totals));
     }
 
     // Adds records, one kind after another, until the part is full. Returns whether all of them fit. An oversized
     // record gets a part to itself.
     private static bool Fill(
-        SqliteConnection connection, StatePart part, bool goesOn, ref StateCursor cursor, long left)
+        SqliteConnection connection, StatePart part, bool goesOn, bool inRows, ref StateCursor cursor, long left)
     {
         bool IsFull(long bytes)
         {
             left -= bytes + RecordOverhead;
             return left < 0 && part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count
-                + part.Access.Count > 0;
+                + part.Access.Count + part.Rows.Count > 0;
         }
 
-        if (cursor.Kind == StateKind.Keys)
+        if (cursor.Kind == StateKind.Keys && inRows)
+        {
+            foreach (var row in CheckpointRows.KeyRows(connection, cursor.Key))
+            {
+                if (IsFull(row.Records.Length + row.Last.Length)) return false;
+                part.Rows.Add(row);
+                cursor = new StateCursor(StateKind.Keys, row.Last);
+            }
+        }
+        else if (cursor.Kind == StateKind.Keys)
         {
             foreach (var record in CheckpointRows.Keys(connection, goesOn ? cursor.Key : null))
             {

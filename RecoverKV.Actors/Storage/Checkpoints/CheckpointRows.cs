@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.State.Capture;
 using SQLitePCL;
 
 namespace RecoverKV.Actors.Storage;
@@ -46,20 +47,23 @@ internal static class CheckpointRows
     internal static IEnumerable<KeyRecord> Keys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
     {
         if (CheckpointFile.FormatOf(connection) < CheckpointFile.FirstWithBlocks) return RowKeys(connection, after);
-        return after is { } key
-            ? BlockKeys(connection, key).SkipWhile(r => r.Key.Span.SequenceCompareTo(key.Span) <= 0)
-            : BlockKeys(connection, default);
+        return KeyRows(connection, after ?? default).SelectMany(row => new KeyBlock(row.Records.Span).ToRecords());
     }
 
-    // Starts at the row that covers the key.
-    private static IEnumerable<KeyRecord> BlockKeys(SqliteConnection connection, ReadOnlyMemory<byte> key)
+    /// <summary>The same as rows, of a file that has blocks. The first may be the end of a stored one.</summary>
+    /// <exception cref="FormatException">A row is damaged.</exception>
+    internal static IEnumerable<KeyRow> KeyRows(SqliteConnection connection, ReadOnlyMemory<byte> after)
     {
         using var statement = Prepare(
             connection, Blocks + " WHERE start >= (SELECT MAX(start) FROM blocks WHERE start <= ?) ORDER BY start");
-        BindBytes(statement, 1, key.Span);
+        BindBytes(statement, 1, after.Span);
         while (NextRow(connection, statement))
-            foreach (var record in Block(statement).ToRecords())
-                yield return record;
+        {
+            var block = Block(statement);
+            var records = block.Remaining;
+            while (block.Next() && block.Key.SequenceCompareTo(after.Span) <= 0) records = block.Remaining;
+            if (!records.IsEmpty) yield return KeyRow.Of(records.ToArray());
+        }
     }
 
     // Reads the older formats, which have one row per key.

@@ -90,8 +90,8 @@ internal static class CheckpointSchema
     private const string Next = "at + 9 + numbers + key + value";
 
     /// <summary>
-    /// SQL views that decode each <see cref="KeyBlock"/> into one row per key. They are for SQLite's own tools, and
-    /// must work in old versions of them.
+    /// SQL views that decode each <see cref="State.KeyBlock"/> into one row per key. They are for SQLite's own tools,
+    /// and must work in old versions of them.
     /// </summary>
     public static readonly string Views = string.Create(CultureInfo.InvariantCulture, $"""
         CREATE VIEW records AS

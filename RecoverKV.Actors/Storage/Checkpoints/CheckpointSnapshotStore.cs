@@ -39,6 +39,10 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
         if (File.Exists(Store)) _ahead = OwnThread.Run(LoadNow);
     }
 
+    /// <summary>Gives the next call of <see cref="Load"/> the state that the file has just received.</summary>
+    public void Offer(CheckpointHead head, KeyValueState state) =>
+        Volatile.Write(ref _ahead, Task.FromResult(new LoadedCheckpoint(head, state, TimeSpan.Zero)));
+
     /// <summary>Loads the checkpoint, or waits for the result of <see cref="LoadAhead"/>. Thread-safe.</summary>
     /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>

@@ -85,13 +85,16 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         return (long)pages * CheckpointFile.PageBytes;
     }
 
-    /// <summary>Copies the log into the file, without protection against a power loss.</summary>
-    /// <param name="writesBack">Whether to also write most of the pages back to the disk.</param>
-    public void MoveUnsynced(bool writesBack)
+    /// <summary>Writes back most of what was appended to the file while it has no log.</summary>
+    /// <exception cref="SyncFailedException">The disk failed. The file must be deleted.</exception>
+    public void WriteBackFile(bool waits)
     {
-        Move();
-        if (writesBack) Guard(() => _file.Run());
+        if (waits) _file.Run();
+        else _file.Start();
     }
+
+    /// <summary>SQLite has replaced the log by a new file.</summary>
+    public void Reopen() => _log.Dispose();
 
     /// <summary>
     /// Makes everything written durable. On a full disk, the pages stay in the log until there is space.

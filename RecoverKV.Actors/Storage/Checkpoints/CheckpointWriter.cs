@@ -6,6 +6,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Checkpoints;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -20,7 +21,9 @@ internal sealed class CheckpointWriter : ReceiveActor
     private const int PauseFactor = 9;
 
     private readonly string _path, _replica;
-    private CheckpointFile? _file, _incoming;
+    private readonly CheckpointSetup? _setup;
+    private CheckpointFile? _file;
+    private IncomingCheckpoint? _incoming;
 
     // SQLite locks the checkpoint against other processes only while a connection is open. This one keeps it locked
     // when _file is closed or is a new file.
@@ -76,12 +79,17 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     /// <summary>
     /// Write a part of a peer's state to the incoming file. After the last part, verify the totals that the peer
-    /// announced. <c>Hurries</c> turns throttling off, and is set when there is no client load.
+    /// announced. <c>Hurries</c> turns throttling off, and is set when there is no client load. The state is also
+    /// loaded, as long as it takes fewer bytes than <c>Memory</c>.
     /// </summary>
-    public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk, bool Hurries = false);
+    public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk, bool Hurries = false, long Memory = 0);
 
-    /// <summary>The part was written. On a failure, the incoming file is deleted.</summary>
-    public sealed record Taken(Exception? Failure);
+    /// <summary>Free the memory of the incoming state, and keep its file.</summary>
+    public sealed record Unload;
+
+    /// <summary>The part was written, and the incoming state now takes <c>Memory</c> bytes. On a failure, the incoming
+    /// file is deleted.</summary>
+    public sealed record Taken(Exception? Failure, long Memory);
 
     /// <summary>Delete the incoming file.</summary>
     public sealed class Drop
@@ -98,10 +106,11 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// </summary>
     public sealed record Installed(Exception? Failure);
 
-    /// <summary>Creates the writer of the named replica's checkpoint file.</summary>
-    public CheckpointWriter(string path, string replica)
+    /// <summary>Creates the writer of the named replica's checkpoint file. The setup, if any, gets a received state for
+    /// the replica's next start.</summary>
+    public CheckpointWriter(string path, string replica, CheckpointSetup? setup = null)
     {
-        (_path, _replica) = (path, replica);
+        (_path, _replica, _setup) = (path, replica, setup);
         Receive<MoveLog>(_ =>
         {
             if (!_isDamaged && File.Exists(_path) && CheckpointWal.LengthOf(_path) > 0
@@ -145,12 +154,13 @@ internal sealed class CheckpointWriter : ReceiveActor
         Receive<Take>(take =>
         {
             var begun = Stopwatch.GetTimestamp();
-            var taken = new Taken(Attempt(() => Keep(take), DropIncoming));
+            var taken = new Taken(Attempt(() => Keep(take), DropIncoming), _incoming?.Bytes ?? 0);
             // Leave the disk to other nodes on this machine. The pause is only as long as the work, because this node
             // is out of service until the transfer is complete.
             if (take.Chunk.Next is not null && !take.Hurries) PacedSync.Throttle(Stopwatch.GetElapsedTime(begun));
             Context.Parent.Tell(taken);
         });
+        Receive<Unload>(_ => _incoming?.Unload());
         Receive<Drop>(_ => Quietly(DropIncoming));
         Receive<Install>(install =>
         {
@@ -184,20 +194,16 @@ internal sealed class CheckpointWriter : ReceiveActor
     private void Keep(Take take)
     {
         if (take.IsFirst) DropIncoming();
-        _incoming ??= CheckpointFile.Open(IncomingPath);
-        _incoming.Take(take.At, take.Chunk.Part, take.Hurries);
-        if (take.Chunk.Next is not null) return;
-        if (take.Chunk.Totals.Differs(_incoming.Sum()) is { } wrong)
-            throw new FormatException($"the received state does not match what the peer announced ({wrong})");
-        // Sync now, while the replica still responds, so that installing the file is quick.
-        _incoming.Sync(take.Hurries);
+        _incoming ??= new IncomingCheckpoint(IncomingPath, take.IsFirst ? _setup?.NewState() : null);
+        _incoming.Add(take);
     }
 
     private void PutInPlace(CheckpointHead head)
     {
-        _incoming ??= CheckpointFile.Open(IncomingPath);
-        _incoming.FinishIncoming(head);
+        var incoming = _incoming ??= new IncomingCheckpoint(IncomingPath, null);
+        incoming.Finish(head);
         Replace(IncomingPath);
+        if (incoming.State is { } state) _setup?.Offer(head, state);
     }
 
     // After closing, neither file may have a write-ahead log. The log of a damaged or deleted file does not matter.

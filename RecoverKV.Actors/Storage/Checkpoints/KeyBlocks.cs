@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.State.Capture;
 using SQLitePCL;
 
 namespace RecoverKV.Actors.Storage;
@@ -65,6 +66,21 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
 
             if (_length == 0 && start.Length > 0) Remove(id!.Value);
             else Store(id, start);
+        }
+    }
+
+    /// <summary>Stores rows as they are, if their keys follow all others. Any other row is merged.</summary>
+    /// <exception cref="FormatException">A row is damaged.</exception>
+    /// <exception cref="SqliteException">The file cannot be read or written.</exception>
+    public void Append(List<KeyRow> rows)
+    {
+        ReadOnlyMemory<byte> last = CheckpointRows.LastKey(connection);
+        foreach (var row in rows)
+        {
+            if (!last.IsEmpty && row.First.Span.SequenceCompareTo(last.Span) > 0)
+                Store(null, KeyOrder.Separator(last.Span, row.First.Span), row.Records.Span);
+            else Write(new KeyBlock(row.Records.Span).ToRecords(), areGone: false);
+            if (row.Last.Span.SequenceCompareTo(last.Span) > 0) last = row.Last;
         }
     }
 

@@ -13,9 +13,9 @@ internal static class FileSync
     private const int NotPermitted = 1, Interrupted = 4, AccessDenied = 13, Invalid = 22, NotForThisFile = 25;
     private const int NotImplementedOnLinux = 38, NotSupportedOnLinux = 95, NotSupportedOnMac = 45;
 
-    // F_FULLFSYNC, and the three SYNC_FILE_RANGE flags together.
+    // F_FULLFSYNC, SYNC_FILE_RANGE_WRITE, and the three SYNC_FILE_RANGE flags together.
     private const int FullSyncCommand = 51;
-    private const uint WaitWriteWait = 7;
+    private const uint WriteOnly = 2, WaitWriteWait = 7;
 
     private static readonly FsyncFunction? Fsync = Find<FsyncFunction>("fsync");
     private static readonly FdatasyncFunction? Fdatasync = Find<FdatasyncFunction>("fdatasync");
@@ -92,10 +92,11 @@ internal static class FileSync
     /// nothing durable.</summary>
     /// <returns>False if the system, the file system or a sandbox does not offer this call.</returns>
     /// <exception cref="SyncFailedException">The disk failed. The next flush may not report that again.</exception>
-    public static bool TryWriteBack(SafeFileHandle file, string path, long offset, long count)
+    public static bool TryWriteBack(SafeFileHandle file, string path, long offset, long count, bool waits = true)
     {
         if (SyncFileRange is not { } writeBack) return false;
-        var error = Run(Call.Range, path, () => ErrorOf(writeBack(file, offset, count, WaitWriteWait)));
+        var flags = waits ? WaitWriteWait : WriteOnly;
+        var error = Run(Call.Range, path, () => ErrorOf(writeBack(file, offset, count, flags)));
         if (error is NotImplementedOnLinux or NotSupportedOnLinux or NotPermitted or Invalid) return false;
         return error == 0 ? true : throw new SyncFailedException(path, error);
     }

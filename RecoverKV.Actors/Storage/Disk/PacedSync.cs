@@ -33,6 +33,14 @@ internal sealed class PacedSync(string path) : IDisposable
     /// <exception cref="IOException">The disk fails.</exception>
     public void Run(long end = long.MaxValue) => _from = Sync(_from, Math.Min(end, _from + Ahead), isThrottled: true);
 
+    /// <summary>Starts to write back the complete steps that were appended since the last call.</summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public void Start()
+    {
+        var end = Length / Step * Step;
+        if (end > _from && FileSync.TryWriteBack(Opened, path, _from, end - _from, waits: false)) _from = end;
+    }
+
     private long Sync(long from, long to, bool isThrottled)
     {
         if (!OperatingSystem.IsLinux() || !File.Exists(path)) return from;
@@ -102,5 +110,9 @@ internal sealed class PacedSync(string path) : IDisposable
     }
 
     /// <summary>Closes the file. Close SQLite's connections first, because this releases their locks on it.</summary>
-    public void Dispose() => _file?.Dispose();
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _file = null;
+    }
 }

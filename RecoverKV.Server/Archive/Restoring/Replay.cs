@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Archive.Format;
@@ -32,22 +33,17 @@ internal sealed class Replay(ClusterArchive archive)
         var manifest = await archive.ReadAsync(name, cancellation);
         try
         {
-            // A state needs its leases before its keys, so the parts after the keys are read first.
-            var chunks = await Parts(manifest.KeyParts, manifest.Parts).ToListAsync(cancellation);
-            var (rest, totals, done) = (chunks.ConvertAll(chunk => chunk.Part), chunks[0].Totals, 0.0);
-            foreach (var lease in rest.SelectMany(part => part.Leases)) State.Restore(lease);
-            await foreach (var chunk in Parts(0, manifest.KeyParts).Concat(chunks.ToAsyncEnumerable()))
+            var (loader, done) = (new StateLoader(State), 0);
+            await foreach (var part in ReadAhead.Of(
+                Enumerable.Range(0, manifest.Parts), PartsAhead, (i, t) => archive.ReadPartAsync(name, i, t),
+                cancellation))
             {
-                RestoreKeys(chunk.Part);
-                progress(++done / manifest.Parts);
+                var chunk = await part.Read;
+                loader.Add(chunk);
+                if (++done == manifest.Parts) loader.Finish(new Uid(name.End.Uid), chunk.Totals);
+                progress((double)done / manifest.Parts);
             }
 
-            State.Restore(rest.SelectMany(part => part.History), totals);
-            var sessions = rest.SelectMany(part => part.Sessions).GroupBy(session => session.Id)
-                .Select(pieces => pieces.Aggregate((whole, piece) => whole.With(piece)));
-            foreach (var session in sessions.OrderBy(session => session.Used)) State.Sessions.Restore(session);
-            State.Restore(rest.SelectMany(part => part.Access));
-            State.Restored(new Uid(name.End.Uid), totals);
             // Nothing will be written incrementally, so changes need not be tracked.
             State.AbandonCapture();
             Follow(manifest.Membership);
@@ -59,11 +55,6 @@ internal sealed class Replay(ClusterArchive archive)
 
         Compare(name, name.End.Revision, manifest.Digest);
         _time = name.End.Time;
-
-        IAsyncEnumerable<StateChunk> Parts(int from, int to) => ReadAhead
-            .Of(Enumerable.Range(from, to - from), PartsAhead, (i, t) =>
-                archive.ReadPartAsync(name, i, t), cancellation)
-            .Select(async (part, _, _) => await part.Read);
     }
 
     /// <summary>Applies the entries of a segment that the state lacks, up to a uid or a revision.</summary>
@@ -110,11 +101,6 @@ internal sealed class Replay(ClusterArchive archive)
                 $"records revision {revision} and digest {digest:x16} at uid {State.Applied}, but the replay gives "
                 + $"revision {State.Revision} and digest {State.Digest:x16}");
         VerifiedUid = State.Applied.Value;
-    }
-
-    private void RestoreKeys(StatePart part)
-    {
-        foreach (var key in part.Keys) State.Restore(key.Key.Span, key.Value.Span, key.Fields, KeySpace.DigestOf(key));
     }
 
     // An object has the view of its upload, and a node that is cut off uploads with an old one.

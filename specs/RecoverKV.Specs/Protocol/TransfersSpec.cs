@@ -24,7 +24,7 @@ public sealed class TransfersSpec
     }
 
     private static Effect Asks(int node, long id, StateCursor? after, long at = 7) =>
-        To(node, new FetchState(E(1), id, U(at), after));
+        To(node, new FetchState(E(1), id, U(at), after) { TakesRows = true });
 
     private static StateCursor At(string key) => new(StateKind.Keys, System.Text.Encoding.UTF8.GetBytes(key));
 

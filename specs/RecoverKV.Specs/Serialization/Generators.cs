@@ -200,7 +200,7 @@ internal static class Generators
         [typeof(Compacted)] = Gen.Select(AnEpoch, Number, AUid, PeerMessage (e, i, u) => new Compacted(e, i, u)),
         [typeof(FetchState)] = Gen.Select(
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
-            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c)),
+            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c) { TakesRows = i % 2 == 0 }),
         [typeof(StatePage)] = Gen.Select(
             AnEpoch, Number, Gen.OneOf(AChunk.Select(c => (StateChunk?)c), Gen.Const((StateChunk?)null)),
             PeerMessage (e, i, c) => new StatePage(e, i, c)),

@@ -209,6 +209,7 @@ public class SchemaSpec
                     Id = m.Id,
                     At = m.At.Value,
                     After = m.After is { } after ? ToSchema(after) : null,
+                    TakesRows = m.TakesRows,
                 };
             case StatePage m:
                 return new Peer.StatePage

@@ -102,6 +102,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         second.StartCurrent();
         await SettleAsync();
 
+        // An old node gets them from new ones.
+        await RestartWithoutDataAsync(last, upgrade: false);
         await RestartAsync(last, upgrade: true);
         await RestartSpareAsync(upgrade: true);
 

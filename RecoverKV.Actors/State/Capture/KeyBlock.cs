@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
-using RecoverKV.Actors.State;
 
-namespace RecoverKV.Actors.Storage;
+namespace RecoverKV.Actors.State;
 
 /// <summary>
 /// R10: iterates over the records in one row of a checkpoint, without copying. A record consists of the key length and
@@ -32,6 +31,9 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
 
     /// <summary>The whole encoded record.</summary>
     public ReadOnlySpan<byte> Record { get; private set; }
+
+    /// <summary>The records after the current one.</summary>
+    public readonly ReadOnlySpan<byte> Remaining => _remaining;
 
     /// <summary>Advances to the next record, if there is one.</summary>
     /// <exception cref="FormatException">The bytes are not valid records.</exception>
