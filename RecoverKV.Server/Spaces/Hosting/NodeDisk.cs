@@ -84,7 +84,11 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     {
         MakeRoom(0);
         var ((free, needed, _), isShared) = (Measure(), _claims.Count > 1);
-        var isShort = _isShort = isShared && free < needed;
+        var isShort = isShared && free < needed;
+        // What a replica has added between its last claim and the shortage is not growth.
+        if (isShort && !_isShort)
+            foreach (var account in _claims.Keys) account.Growth(isShort: false);
+        _isShort = isShort;
         _warning.Update(isShared ? Used : 0, Used + Free);
         return isShared || kept.Bytes > 0
             ? new VolumeShare(isShort ? needed : 0, kept.Bytes, (free - needed) / Sharers)
@@ -105,13 +109,20 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         {
             Set(used, forCheckpoint());
             node._claims[this] = (_forCheckpoint, forCheckpoint);
-            var (share, (bytes, hasServed)) = (node.Share(), data());
-            var growth = bytes - _baseline.Update(bytes, isShort: share?.Floor > 0, hasServed);
+            var share = node.Share();
+            var growth = Growth(isShort: share?.Floor > 0);
             return share is null || growth > ToleratedGrowth ? share : share with { Floor = 0 };
         }
 
         /// <inheritdoc/>
         public void MakeRoom(long bytes) => node.MakeRoom(bytes);
+
+        /// <summary>What the replica has added since its node ran short. Any thread may ask.</summary>
+        public long Growth(bool isShort)
+        {
+            var (bytes, hasServed) = data();
+            lock (_baseline) return bytes - _baseline.Update(bytes, isShort, hasServed);
+        }
 
         public void Close()
         {
