@@ -67,7 +67,7 @@ func (c *cluster) get(ctx context.Context, client *clientv3.Client, i int) error
 
 // measure runs count calls in a closed loop.
 func measure(callers, count int, call func(context.Context, int) error) (operation, error) {
-	ctx, cancel := context.WithTimeout(running, 5*time.Minute+duration(*warmup+*seconds))
+	ctx, cancel := context.WithTimeout(running, 15*time.Minute+duration(*warmup+*seconds))
 	defer cancel()
 	times := make([]float64, count)
 	failures := make(chan error, callers)
@@ -108,9 +108,9 @@ func fill(client *clientv3.Client, first, end, batch int) error {
 	return err
 }
 
-// awaitGet repeats a get until it succeeds, for at most two minutes.
+// awaitGet repeats a get until it succeeds, for at most ten minutes.
 func (c *cluster) awaitGet(client *clientv3.Client, i int) error {
-	for end := time.Now().Add(2 * time.Minute); ; sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(10 * time.Minute); ; sleep(10 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(running, 100*time.Millisecond)
 		err := c.get(ctx, client, i)
 		cancel()

@@ -21,6 +21,9 @@ func join(name, size string, keys, valueBytes int) row {
 		if err := fillWith(c.clients[0], keys, valueBytes); err != nil {
 			return nil, err
 		}
+		if err := truncateJournals(c); err != nil {
+			return nil, err
+		}
 		idle, err := joinOnce(c, size, keys, 0)
 		if err == nil {
 			err = removeJoined(c)
@@ -117,12 +120,21 @@ func keepPutting(c *cluster, callers int) func() (float64, error) {
 	}
 }
 
-// prepareJoin makes both stores send a snapshot. A node of RecoverKV adds itself, within the measured time.
+// truncateJournals makes RecoverKV send a checkpoint.
+func truncateJournals(c *cluster) error {
+	if c.kind != recoverKV {
+		return nil
+	}
+	_, err := output(command(c.program, "checkpoint", "--timeout", "300", "--contact",
+		fmt.Sprintf("127.0.0.1:%d", c.peerPort(0))))
+	return err
+}
+
+// prepareJoin adds etcd's member. A node of RecoverKV adds itself, within the measured time.
 func prepareJoin(c *cluster) error {
 	if c.kind == recoverKV {
-		defer c.settle()
-		return command(c.program, "checkpoint", "--timeout", "300", "--contact",
-			fmt.Sprintf("127.0.0.1:%d", c.peerPort(0))).Run()
+		c.settle()
+		return nil
 	}
 	// etcd refuses a change until its members have been connected for 5 s.
 	sleep(5 * time.Second)
