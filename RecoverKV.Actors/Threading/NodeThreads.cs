@@ -6,8 +6,9 @@ using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Actors.Threading;
 
-/// <summary>The threads of a node's actors and native connections. The program uses the thread pool. An application can
-/// exhaust that, so the nodes that it embeds share threads of their own, which end when they have no work.</summary>
+/// <summary>The threads of a node's actors and native connections. The program uses the thread pool, except to read its
+/// peers. An application can exhaust the pool, so the nodes that it embeds share threads of their own, which end when
+/// they have no work.</summary>
 internal static class NodeThreads
 {
     private static readonly SpareThreads Workers = new("RecoverKV node", 8 + 2 * Environment.ProcessorCount);
