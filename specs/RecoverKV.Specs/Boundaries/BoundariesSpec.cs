@@ -5,7 +5,7 @@ namespace RecoverKV.Specs.Boundaries;
 /// project. Each part may use exactly the parts that it lists, and those must stand above it, so there is no cycle but
 /// through the exceptions.
 /// </summary>
-public sealed class BoundariesSpec
+public sealed partial class BoundariesSpec
 {
     private static readonly Project Actors = new(
         "RecoverKV.Actors",
