@@ -4,7 +4,6 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd.Snapshots;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -62,7 +61,7 @@ internal static class SpaceFiles
     }
 
     /// <summary>Makes the received backup the data of a new cluster, with this node as its only member.</summary>
-    public static void Restore(string data, NodeSettings settings, NodeCall.Prepare call, IEnumerable<PoolMember> pool)
+    public static void Restore(string data, NodeSettings settings, NodeCall.Prepare call)
     {
         if (Directory.Exists(data)) return;
         var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
@@ -72,7 +71,6 @@ internal static class SpaceFiles
             var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
             if (info.FrameSize > settings.FrameSize)
                 throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
-            CheckReadable(path, pool);
             if (call.Memory is { } memory) CheckSize(path, memory);
             Backup.Restore(path, info, scratch, [$"{settings.Self}"], call.Bump);
         }
@@ -102,15 +100,6 @@ internal static class SpaceFiles
             throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"the data needs {(bytes >> 20) + 1} MiB of memory, but one of its nodes has {memory >> 20} MiB left");
-    }
-
-    private static void CheckReadable(string path, IEnumerable<PoolMember> pool)
-    {
-        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        if (CheckpointFile.FormatOf(backup) >= CheckpointSchema.FirstWithBcrypt
-            && pool.FirstOrDefault(node => node.Version.StartsWith("0.3.", StringComparison.Ordinal)) is { } old)
-            throw new BadBackupException(
-                $"{old.Node} runs {old.Version}, which cannot check etcd's passwords; upgrade it");
     }
 
     /// <summary>Reads a stopped replica, including what it has quarantined. Null if nothing is usable.</summary>

@@ -41,7 +41,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
     private void Restore(string source, string data)
     {
         host.Disk.MakeRoom(2 * SpaceFiles.SizeOf(source));
-        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call, host.Root.Gossip);
+        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call);
         else SpaceFiles.RescueFrom(source, call.Source.View, data, host.Settings, call.Bump);
     }
 
