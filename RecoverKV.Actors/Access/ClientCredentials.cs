@@ -43,10 +43,7 @@ internal sealed class ClientCredentials(EndPoint? address, bool isEncrypted, X50
             && AddressesOf(context).Any(address => CryptographicOperations.FixedTimeEquals(
                 Delegation.Proof(ClusterSecret.ForDelegation(context.Settings).Value, address, Nonce, principal),
                 request.Proof.Span)))
-        {
-            var reply = new LoginReply(LoginStatus.Done) { AcceptsForwarded = principal == Principal.Node };
-            return Login.Done(principal) with { Reply = reply };
-        }
+            return Login.Done(principal);
 
         const string reason = "only a node may act for others; its certificate or its secret does not match";
         access.Audit.LoginFailed(null, $"{_origin}", reason);

@@ -151,9 +151,6 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         IClientMessage message;
         try
         {
-            // Such a frame has many messages, whose limits add up.
-            if (ClientCodec.IsForwarded(frame) && _principal != Principal.Node)
-                throw new FormatException("Only a node may forward requests.");
             message = ClientCodec.Decode(frame);
         }
         catch (FormatException e)
@@ -170,7 +167,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
             return;
         }
 
-        _watches |= message is WatchRequest or Forwarded { Message: WatchRequest };
+        _watches |= message is WatchRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);
     }

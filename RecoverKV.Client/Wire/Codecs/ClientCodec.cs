@@ -83,15 +83,15 @@ internal static class ClientCodec
         return [(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)];
     }
 
-    /// <summary>Whether a frame has a <see cref="Forwarded"/> or <see cref="ForwardedWrites"/>.</summary>
-    internal static bool IsForwarded(byte[] frame) => frame is [2, (byte)'F', (byte)'M' or (byte)'W', ..];
-
     /// <summary>Reads a frame.</summary>
     /// <exception cref="FormatException">It is none, or the message in it is malformed.</exception>
     internal static IClientMessage Decode(byte[] frame)
     {
         if (frame.Length == 0 || frame[0] is 0 or > MaxManifestLength || frame.Length < 1 + frame[0])
             throw new FormatException("The frame is malformed: no manifest.");
+        // Such a frame has many messages, whose limits add up.
+        if (frame is [2, (byte)'F', (byte)'M' or (byte)'W', ..])
+            throw new FormatException("Requests are forwarded only over the links between nodes.");
         var length = frame[0];
         return Decode(Encoding.ASCII.GetString(frame, 1, length), frame.AsMemory(1 + length));
     }

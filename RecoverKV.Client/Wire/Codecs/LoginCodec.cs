@@ -35,16 +35,12 @@ internal static class LoginCodec
         writer.Int(1, (long)reply.Status);
         writer.String(2, reply.Token);
         writer.String(3, reply.Text);
-        writer.Bool(4, reply.AcceptsForwarded);
         return writer;
     }
 
     internal static LoginReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new LoginReply(m.Enum<LoginStatus>(1), Token: m.String(2), Text: m.OptionalString(3))
-        {
-            AcceptsForwarded = m.Bool(4),
-        };
+        return new LoginReply(m.Enum<LoginStatus>(1), Token: m.String(2), Text: m.OptionalString(3));
     }
 }

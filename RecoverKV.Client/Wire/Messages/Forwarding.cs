@@ -1,7 +1,7 @@
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>A request that a node makes for a client of its fronts, or the reply to such a request. A node accepts it
-/// only on a connection that has logged in as a node.</summary>
+/// <summary>A request that a node makes for a client of its fronts, or the reply to such a request. It never travels
+/// on a client's connection.</summary>
 /// <param name="Principal">The client's principal.</param>
 /// <param name="Message">The request or the reply.</param>
 internal sealed record Forwarded(Principal Principal, IClientMessage Message) : IClientMessage;

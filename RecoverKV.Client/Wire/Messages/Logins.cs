@@ -53,10 +53,6 @@ internal enum LoginStatus
 /// <param name="Text">Why it failed, in one line.</param>
 internal sealed record LoginReply(LoginStatus Status, string Token = "", string? Text = null) : IClientMessage
 {
-    /// <summary>Whether the connection may carry <see cref="Forwarded"/> requests. A node of 0.2.0 does not set
-    /// it.</summary>
-    public bool AcceptsForwarded { get; init; }
-
     /// <summary>Shows no token.</summary>
     public override string ToString() => $"{nameof(LoginReply)} {Status}";
 }

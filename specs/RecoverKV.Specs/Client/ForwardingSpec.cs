@@ -26,13 +26,13 @@ public sealed class ForwardingSpec
     }
 
     [Fact]
-    public void A_forwarded_request_round_trips()
+    public void A_forwarded_request_round_trips_but_not_on_a_client_connection()
     {
         var request = new Forwarded(Ann, new CancelWatch(7));
         byte[] frame = [.. ClientCodec.Head(request), .. ClientCodec.Encode(request).Written];
 
-        Assert.True(ClientCodec.IsForwarded(frame));
-        Assert.Equal(request, ClientCodec.Decode(frame));
+        Assert.Equal(request, ForwardingCodec.Decode(ForwardingCodec.Encode(request).Memory));
+        Assert.Throws<FormatException>(() => ClientCodec.Decode(frame));
     }
 
     [Fact]
