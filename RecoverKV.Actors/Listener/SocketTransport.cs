@@ -43,7 +43,6 @@ internal sealed class SocketTransport : Transport
     private readonly PendingHandshakes _handshakes;
     private readonly ConnectionAcceptor _acceptor;
     private readonly PeerConnector _connector;
-    private readonly ReleaseCheck _releases;
     private readonly ListenerContext _context;
     private readonly ClientListener _clients;
     private readonly RateLimitedLog _warnings;
@@ -79,7 +78,6 @@ internal sealed class SocketTransport : Transport
         _acceptor = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
         SilenceDetector.Delays.AddOrUpdate(system.EventStream, _context.Delays);
         _connector = new PeerConnector(_context, PeerConnector.TimeoutOf(config), Reserve);
-        _releases = new ReleaseCheck(_context, _connector, _ofPeers);
     }
 
     /// <inheritdoc/>
@@ -322,9 +320,8 @@ internal sealed class SocketTransport : Transport
             await accepted.Stream.DisposeAsync().ConfigureAwait(false);
         }
 
-        async Task<AcceptedConnection?> GreetAsync(CancellationToken limit) => await _releases
-            .FilterAsync(await _acceptor.HandshakeAsync(socket, incoming, limit).ConfigureAwait(false), incoming, limit)
-            .ConfigureAwait(false);
+        Task<AcceptedConnection?> GreetAsync(CancellationToken limit) =>
+            _acceptor.HandshakeAsync(socket, incoming, limit);
     }
 
     private long SizeOf(string setting) =>

@@ -69,6 +69,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>The peers that this node cannot connect to.</summary>
     public UnreachablePeers Unreachable { get; } = new(static () => Environment.TickCount64);
 
+    /// <summary>The peers whose release is too old for this node.</summary>
+    public OutdatedPeers Outdated { get; } = new();
+
     /// <summary>The extra time that connections with slow peers get.</summary>
     public ConnectDelays Delays { get; } = new();
 

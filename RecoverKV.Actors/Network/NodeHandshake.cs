@@ -12,13 +12,6 @@ namespace RecoverKV.Actors.Network;
 /// </summary>
 internal static class NodeHandshake
 {
-    /// <summary>What a node puts in the request's field for a key space. Releases before 0.3.0 do not know that field
-    /// and leave it out of their proof, which is how they are recognized. A node of 0.3.0 does not send it.</summary>
-    internal const string ReleaseMark = "*";
-
-    private const string TooOld = "a node of 0.2.0 or earlier cannot work with one of 0.4.0 or later; upgrade all "
-        + "nodes to 0.3.0 first, or stop all nodes and upgrade them together";
-
     private const int NonceBytes = 16;
     private const string WrongSecret =
         "the cluster secret does not match; recoverkv.secret must be the same on all nodes";
@@ -40,6 +33,7 @@ internal static class NodeHandshake
         var request = NewRequest(context, role) with { To = to.Node.Name, Port = port };
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, $"{to}", cancellation).ConfigureAwait(false);
+        objection ??= context.Outdated.ObjectionTo(to.Node.Name);
         await ProveAsync(stream, incoming, context, $"{to}", request, response, objection, cancellation)
             .ConfigureAwait(false);
     }
@@ -61,21 +55,24 @@ internal static class NodeHandshake
         var request = NewRequest(context, role);
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
-        var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException($"rejected {address}: {TooOld}");
-        await ProveAsync(stream, incoming, context, address, request, response, objectTo(identity.Member), cancellation)
+        var identity = NodeIdentity.Decode(response.Identity)
+            ?? throw new IOException($"rejected {address}: {OutdatedPeers.Refusal}");
+        var objection = objectTo(identity.Member) ?? context.Outdated.ObjectionTo(identity.Member.Node.Name);
+        await ProveAsync(stream, incoming, context, address, request, response, objection, cancellation)
             .ConfigureAwait(false);
         return identity;
     }
 
-    private static HandshakeRequest NewRequest(ListenerContext context, Role role) =>
-        new(role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Space: ReleaseMark);
+    private static HandshakeRequest NewRequest(ListenerContext context, Role role) => new(
+        role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Space: OutdatedPeers.ReleaseMark);
 
     private static async Task ProveAsync(
         Stream stream, FrameReader incoming, ListenerContext context, string to, HandshakeRequest request,
         HandshakeResponse response, string? objection, CancellationToken cancellation)
     {
         var identity = request.AsksIdentity ? response.Identity : default;
-        if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? TooOld : WrongSecret;
+        // Releases before 0.3.0 leave the release mark out of their proof.
+        if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? OutdatedPeers.Refusal : WrongSecret;
         if (objection is not null)
         {
             // The peer gets the reason for its log. It has not proven that it knows the secret, so it gets nothing
@@ -125,6 +122,7 @@ internal static class NodeHandshake
             return WrongSecret;
         }
 
+        if (context.Outdated.ObjectionTo(request) is { } objection) return objection;
         await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), cancellation)
             .ConfigureAwait(false);
         return null;

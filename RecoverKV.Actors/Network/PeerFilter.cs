@@ -1,6 +1,5 @@
 using System.Text;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Network;
@@ -52,14 +51,6 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
             complain($"Dropped a malformed message from {peer}");
             return false;
         }
-    }
-
-    /// <summary>The address that a peer announces in its first frame; null if there is none.</summary>
-    /// <exception cref="FormatException">The frame is malformed.</exception>
-    internal static ContactPoint? AnnouncedIn(byte[] frame)
-    {
-        var (host, port) = Origin(Field(Field(Field(frame, 2), 2), 1));
-        return ContactPoint.TryParse($"{host}:{port}");
     }
 
     private string? Refused(byte[] frame)

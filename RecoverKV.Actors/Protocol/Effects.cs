@@ -58,10 +58,6 @@ public abstract record Effect
     /// <see cref="ReplicaCore.Reply"/>.</summary>
     internal sealed record ServeForwarded(NodeId From, IClientMessage Request) : Effect;
 
-    /// <summary>R17: send a request to a sequencer of 0.3.0, which takes it only as a client's. The replies go to
-    /// <see cref="ReplicaCore.Reply"/>, for this node.</summary>
-    internal sealed record ForwardToOlder(NodeId To, IClientMessage Request) : Effect;
-
     /// <summary>Answer a read.</summary>
     public sealed record AnswerRead(ICaller Caller, ReadAnswer Answer) : Effect;
 

@@ -62,7 +62,7 @@ public sealed record ProtocolOptions
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromMilliseconds(1000);
 
     /// <summary>R5: the shortest read lease that a follower asks for. With zero, heartbeats grant it leases of
-    /// <see cref="Lease"/>, as in release 0.3.0.</summary>
+    /// <see cref="Lease"/>.</summary>
     internal TimeSpan ShortLease { get; init; }
 
     /// <summary>R5: whether this replica takes no read lease, so that a majority confirms each of its reads.</summary>

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Persistence;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
@@ -54,9 +53,6 @@ internal sealed partial class ReplicaActor
                     break;
                 case Effect.ServeForwarded(var from, var request):
                     _gateway.Tell(request, FrontOf(from));
-                    break;
-                case Effect.ForwardToOlder(var to, var request):
-                    ForwardToOlder(to, request);
                     break;
                 case Effect.AnswerRead read:
                     _callers.Answer(read.Caller, read.Answer);
@@ -136,14 +132,6 @@ internal sealed partial class ReplicaActor
     private PeerFront FrontOf(NodeId node) => _fronts.TryGetValue(node, out var front)
         ? front
         : _fronts[node] = new PeerFront(node, node == _self.Node, Self);
-
-    private void ForwardToOlder(NodeId to, IClientMessage request)
-    {
-        var own = FrontOf(_self.Node);
-        _olderSequencer ??= new OlderSequencerLink(_settings, reply => own.Tell(reply, ActorRefs.NoSender));
-        if (ViewFor(0).AllNodes.FirstOrDefault(node => node.Node == to.Name) is { } address)
-            _olderSequencer.Send(address, request);
-    }
 
     // A response of less than one unit is free, which spares most reads a message.
     private void Charge<T>(ICaller caller, IReadOnlyList<T> items, Func<T, int> sizeOf)

@@ -64,7 +64,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private readonly ClientLoad _load = new();
     private readonly FrontInbox _inbox = new(Context.System, Context.Self);
     private readonly Dictionary<NodeId, PeerFront> _fronts = [];
-    private OlderSequencerLink? _olderSequencer;
     private readonly Callers _callers;
     private readonly PeerLinks _links;
     private readonly SequencerLink _sequencer;
@@ -232,7 +231,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _folder.SilentSince = Now;
         _owner.Progress.Stopped();
         _inbox.Close(_core);
-        _olderSequencer?.Close();
         _callers.EndWatches(_gateway);
         if (_replay is null) _checkpoints.Stop();
         base.PostStop();
@@ -268,7 +266,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _room.Tick(now, _ticks.IsIdle);
         _receiver.Tick();
         _callers.Tick(now);
-        _olderSequencer?.Tick(_core.IsForwarding);
         _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
     }

@@ -22,7 +22,7 @@ public sealed record Scenario
     /// changing members.</summary>
     public bool HasFronts => Seed % 16 == 0 || Seed % 32 is >= 18 and <= 23;
 
-    /// <summary>Whether some processes use only long leases and never rest, as those of 0.3.0 do, or confirm no
+    /// <summary>Whether some processes are configured to use only long leases and never rest, or confirm no
     /// reads, as those of 0.4.0.</summary>
     public bool HasOlderNodes => new Prng(Seed ^ 0x01DE).Chance(0.2);
 

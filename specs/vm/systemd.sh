@@ -38,10 +38,7 @@ start_three() {
   scp "$cache/release/$old" root@10.0.0.3:
   on 3 apt-get install -y "./$old"
   mapfile -t steps < <(commands "Start three nodes" | sed "1d; \$d; /node3.install/s/$new//")
-  for step in "${steps[@]}"; do
-    admin "$step"
-    [[ $step != *" init "* ]] || sed -i /metrics-clients/d ~/cluster/node3/node.conf
-  done
+  for step in "${steps[@]}"; do admin "$step"; done
   for n in 1 2 3; do serves $n; done
   wait_for recoverkv status
   [ "$(on 1 ps -o user:20= -p "$(pid_of 1)")" = recoverkv ]
@@ -52,10 +49,10 @@ start_three() {
 }
 
 upgrade() {
-  kv status --json | grep -F '"0.3.0'
+  kv status --json | grep -F '"0.4.0'
   on 3 apt-get install -y "./$new"
   serves 3
-  wait_for eval '[[ $(kv status --json) != *\"0.3.0* ]]'
+  wait_for eval '[[ $(kv status --json) != *\"0.4.0* ]]'
   on 3 '/opt/recoverkv/bin/recoverkv --version && ls /opt/recoverkv/docker/monitoring && [ -z "$(dpkg -V recoverkv)" ]'
 }
 
@@ -121,7 +118,7 @@ add_node() {
 
 for n in 1 2 3; do boot_slowed $n; done
 after_each=compare
-check "three nodes start, one of them from the package of 0.3.0" start_three
+check "three nodes start, one of them from the package of 0.4.0" start_three
 check "apt upgrades that node" upgrade
 check "an application, the metrics and a backup work in the unit's sandbox" application
 check "a node takes a renewed certificate without a restart" renew

@@ -80,7 +80,7 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
         context.Send(from, new ProbeReply(Epoch.Zero, 0) { Clock = ping.Clock, Sync = sync, Pause = OwnPause });
     }
 
-    /// <summary>Keeps the reply to the latest ping. A node of 0.3.0 returns no clock.</summary>
+    /// <summary>Keeps the reply to the latest ping. That to a survey has no clock.</summary>
     public void OnReply(NodeId from, ProbeReply reply)
     {
         if (reply.Clock == TimeSpan.Zero || reply.Clock > _pingedAt || !_pinged.Contains(from)) return;

@@ -8,7 +8,6 @@ internal sealed class SequencerRoute(ProtocolContext context, ReplicaLog log)
 {
     private Epoch _epoch;
     private NodeId _node;
-    private bool _isOlder;
     private TimeSpan _heardAt = Times.Never;
     private SplitMix64 _ids = new(context.Options.Seed ^ (ulong)context.Options.Run);
 
@@ -29,13 +28,8 @@ internal sealed class SequencerRoute(ProtocolContext context, ReplicaLog log)
     {
         var isFirst = heartbeat.Epoch != _epoch;
         (_epoch, _node, _heardAt) = (heartbeat.Epoch, log.View.Sequencer, context.Now);
-        _isOlder = heartbeat.Version < Header.ForwardVersion;
         return isFirst;
     }
 
-    public void Send(IClientMessage request)
-    {
-        if (_isOlder) context.Emit(new Effect.ForwardToOlder(_node, request));
-        else context.Send(_node, new Forward(_epoch, request));
-    }
+    public void Send(IClientMessage request) => context.Send(_node, new Forward(_epoch, request));
 }

@@ -109,7 +109,8 @@ public sealed record Heartbeat(
     StateSlice? Slice = null)
     : PeerMessage(Epoch)
 {
-    /// <summary>R12: the newest peer protocol version that the sequencer reads; 0 if it does not say.</summary>
+    /// <summary>R12: the newest peer protocol version that the sequencer reads. A node of 0.4.0 forwards its
+    /// writes over the link between nodes only if this includes forwarding.</summary>
     internal int Version { get; init; }
 
     /// <summary>R8: whether the members should measure what a write would cost if they led.</summary>

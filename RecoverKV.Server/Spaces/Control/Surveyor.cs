@@ -135,9 +135,7 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
 
         peer.DownAt = null;
         peer.Version = report.Version;
-        // A node of 0.3.0 does not know which cluster its catalogue belongs to.
-        if (catalogue.Version > 0 || report.Default is not null || peer.Last.Delta?.Pool == cluster)
-            await host.Catalogue.MergeAsync(peer.Last.Delta, cluster);
+        await host.Catalogue.MergeAsync(peer.Last.Delta, cluster);
         return new SurveyedNode(
             node.Record with { Zone = report.Zone }, node.TakesReplicas && !report.IsForeign, report);
     }

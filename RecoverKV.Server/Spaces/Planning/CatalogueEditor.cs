@@ -81,13 +81,6 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                 + "`recoverkv pool adopt`, or delete it");
     }
 
-    /// <summary>A node of 0.3.0 would keep running a space that is being replaced.</summary>
-    public static void RequireUpgraded(PoolSurvey survey)
-    {
-        if (survey.Nodes.Values.FirstOrDefault(node => node.Report is { Default: null }) is { } older)
-            throw NotUpgraded(older.Name);
-    }
-
     public static SpaceException NotUpgraded(string node) =>
         new(SpaceError.NeedsUpgrade, $"{node} runs an older release; upgrade it first");
 
@@ -130,7 +123,6 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     /// <summary>Checks that a live space stops when another one takes its name.</summary>
     public void RequireStoppable(SpaceRecord old)
     {
-        RequireUpgraded(survey);
         var silent = old.Nodes.Union(old.Leaving).Where(node => !survey.Responds(node)).ToList();
         if (2 * silent.Count > old.Nodes.Length && !command.IsForced)
             throw new SpaceException(

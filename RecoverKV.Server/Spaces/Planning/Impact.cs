@@ -63,8 +63,7 @@ internal static class Impact
         var members = target ?? leader.Members;
         return new Group(space.Name, members, [.. members.Where(survey.Responds).Where(Serves)], HasQuorum: true);
 
-        // A node of 0.3.0 does not report the default space.
-        bool Serves(string node) => !leader.Members.Contains(node)
-            || (reports.GetValueOrDefault(node)?.IsServing ?? space.Id == Guid.Empty && leader.InSync.Contains(node));
+        bool Serves(string node) =>
+            !leader.Members.Contains(node) || reports.GetValueOrDefault(node) is { IsServing: true };
     }
 }

@@ -19,17 +19,17 @@ internal sealed record Headroom(long Memory, long Disk, long Surplus = 0);
 internal sealed record NodeReport(
     long Version, string Zone, long Capacity, int PortOffset, int[] Ports, ReplicaReport[] Replicas)
 {
-    /// <summary>Its replica of the default space. Null from a node of 0.3.0.</summary>
+    /// <summary>Its replica of the default space.</summary>
     public ReplicaReport? Default { get; init; }
 
     /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
     public long? DiskCapacity { get; init; }
 
     /// <summary>What is really left for new data, whatever is reserved. Kept replicas count as free. Null from a node
-    /// of 0.4.0 or earlier, which keeps no deleted data.</summary>
+    /// of 0.4.0, which keeps no deleted data.</summary>
     public Headroom? Free { get; init; }
 
-    /// <summary>The most replicas that it takes. Null from a node of 0.3.0.</summary>
+    /// <summary>The most replicas that it takes; null for no limit.</summary>
     public int? MaxReplicas { get; init; }
 
     public OrphanReport[] Orphans { get; init => field = value ?? []; } = [];

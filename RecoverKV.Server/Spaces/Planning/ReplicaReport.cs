@@ -14,7 +14,7 @@ internal sealed record ReplicaReport(Guid Space)
     /// <summary>Whether it is the sequencer and has a quorum.</summary>
     public bool Leads { get; init; }
 
-    /// <summary>Those of its own view. A node of 0.3.0 lists them only if it leads.</summary>
+    /// <summary>Those of its own view.</summary>
     public string[] Members { get; init => field = value ?? []; } = [];
     public string[] InSync { get; init => field = value ?? []; } = [];
     public int Learners { get; init; }

@@ -13,7 +13,6 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     /// <exception cref="SpaceException">The command is refused.</exception>
     public static Revival Begin(PoolSurvey survey, PoolCommand command)
     {
-        CatalogueEditor.RequireUpgraded(survey);
         var (source, editor) = (NamedStore.Resolve(survey, command), new CatalogueEditor(survey, command));
         var (old, name) = (source.Space, CatalogueEditor.Checked(command.To ?? command.Space));
         if (source.IsLive && survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)

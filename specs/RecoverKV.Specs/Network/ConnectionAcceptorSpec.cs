@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Network;
 public sealed class ConnectionAcceptorSpec : IAsyncLifetime
 {
     private const string OtherSecret = "another secret than theirs";
-    private const string UpgradePath = "to 0.3.0 first, or stop all nodes and upgrade them together";
+    private const string UpgradePath = "to 0.4.0 first, or stop all nodes and upgrade them together";
     private static readonly TimeSpan Limit = BarePeer.Limit;
     private static readonly byte[] Nonce = new byte[16];
     private readonly Neighbours _nodes = new("a", "b", "c");
@@ -60,28 +60,46 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_node_without_the_release_mark_gets_in_unless_a_probe_finds_it_older_than_0_3_0(bool isOlder)
+    [InlineData(Role.Node)]
+    [InlineData(Role.Lane)]
+    [InlineData(Role.Probe)]
+    [InlineData(Role.Pool)]
+    [InlineData(Role.Spaces)]
+    [InlineData(Role.Tunnel)]
+    public async Task A_node_without_the_release_mark_is_refused_and_both_sides_learn_the_upgrade_path(object role)
+    {
+        using var peer = await GreetWithoutMarkAsync((Role)role);
+        await AssertRefusedAsync(peer, UpgradePath);
+        Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_of_0_3_0_is_not_connected_to_until_it_connects_as_a_later_release()
     {
         using var listener = Listen("b");
-        using var peer = await ConnectAsync();
-        var (knock, response) = await HelloAsync(peer, h => h with { Space = "" });
-        await ProveAsync(peer, _nodes.ListenerContext("b").Proof(accepts: false, knock, response.Nonce));
-        await peer.WelcomeAsync();
-        await peer.SendAsync(AkkaFrames.Associate(_nodes["b"]));
+        using var outdated = await GreetWithoutMarkAsync(Role.Node);
+        Assert.Equal(0, (await outdated.WelcomeAsync())!.Version);
 
-        Assert.Equal(isOlder, await AnswerAsync(listener, isOlder) is not null);
+        var associating = AssociateAsync("b");
+        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: false), StringComparison.Ordinal);
+        await AssertFailsAsync(associating, UpgradePath);
+        var probing = new PeerConnector(_context, Limit, static _ => { })
+            .ProbeAsync(new("127.0.0.1", _nodes["b"].Port));
+        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: false), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<IOException>(() => probing);
 
-        if (!isOlder)
-        {
-            await AssertToldOnlyOfAsync(peer);
-            return;
-        }
+        using var upgraded = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        associating = AssociateAsync("b");
+        Assert.Null(await AnswerAsync(listener, isOlder: false));
+        await associating;
+    }
 
-        Assert.Null(await peer.NextAsync());
-        Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
-        await AssertToldOfNobodyAsync();
+    [Fact]
+    public async Task A_request_without_the_release_mark_and_the_secret_does_not_cut_a_node_off()
+    {
+        using var peer = await GreetWithoutMarkAsync(Role.Node, _nodes.ListenerContext("b", OtherSecret));
+        Assert.Contains("recoverkv.secret", (await peer.WelcomeAsync())!.Refusal, StringComparison.Ordinal);
+        Assert.Null(_context.Outdated.ObjectionTo("b"));
     }
 
     [Fact]
@@ -487,12 +505,22 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         BarePeer peer, Func<HandshakeRequest, HandshakeRequest>? change = null)
     {
         var knock = new HandshakeRequest(
-            Role.Node, From: "b", To: "a", Nonce: RandomNumberGenerator.GetBytes(16), Space: NodeHandshake.ReleaseMark);
+            Role.Node, From: "b", To: "a", Nonce: RandomNumberGenerator.GetBytes(16), Space: OutdatedPeers.ReleaseMark);
         knock = change?.Invoke(knock) ?? knock;
         await peer.SendAsync(knock.Encode());
         var response = (await peer.WelcomeAsync())!;
         Assert.Equal((HandshakeRequest.Version, ""), (response.Version, response.Refusal));
         return (knock, response);
+    }
+
+    // Greets as b does with 0.3.0 or earlier.
+    private async Task<BarePeer> GreetWithoutMarkAsync(Role role, ListenerContext? prover = null)
+    {
+        var peer = await ConnectAsync();
+        var (knock, response) = await HelloAsync(peer, h => h with { Role = role, Space = "" });
+        prover ??= _nodes.ListenerContext("b");
+        await ProveAsync(peer, prover.Proof(accepts: false, knock, response.Nonce, response.Identity));
+        return peer;
     }
 
     private static Task ProveAsync(BarePeer peer, byte[] proof) =>
@@ -525,7 +553,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         Assert.Equal(peer.Port, inbound.Association.RemoteAddress.Port);
     }
 
-    // Accepts a connection as b. An older release skips the field for a key space.
+    // Accepts a connection as b. A release before 0.3.0 skips the field for a key space.
     private async Task<string?> AnswerAsync(TcpListener listener, bool isOlder)
     {
         var (peer, knock) = await BarePeer.AcceptAsync(listener);

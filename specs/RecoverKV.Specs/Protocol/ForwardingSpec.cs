@@ -108,14 +108,6 @@ public sealed class ForwardingSpec
         Assert.Equal("the sequencer did not respond in time", Ends(effects).Single().Failure);
     }
 
-    [Fact]
-    public void A_sequencer_of_the_previous_release_gets_no_new_kind_of_message()
-    {
-        Hear(Header.ForwardVersion - 1);
-
-        Assert.Equal(Node(1), Assert.IsType<Effect.ForwardToOlder>(Submit(new Call()).Single()).To);
-    }
-
     private static Effect.CallEnded[] Ends(Effect[] effects) => [.. effects.OfType<Effect.CallEnded>()];
 
     private static WriteRequest[] Sent(Effect[] effects) =>
@@ -124,8 +116,7 @@ public sealed class ForwardingSpec
             .SelectMany(batch => ((WriteBatch)batch.Message).Requests),
     ];
 
-    private Effect[] Hear(int version = Header.ForwardVersion) =>
-        _kit.Receive(1, Beat(1, _kit.Now, 1) with { Version = version });
+    private Effect[] Hear() => _kit.Receive(1, Beat(1, _kit.Now, 1));
 
     private Effect[] WaitWithHeartbeats(int milliseconds) =>
         [.. Enumerable.Range(0, milliseconds / 100).SelectMany(_ => _kit.Wait(100).Concat(Hear()))];

@@ -17,7 +17,7 @@ namespace RecoverKV.Specs.Release;
 [Trait(Tier.Name, Tier.Full)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    private const string UpgradePath = "to 0.3.0 first, or stop all nodes and upgrade them together";
+    private const string UpgradePath = "to 0.4.0 first, or stop all nodes and upgrade them together";
 
     private readonly TemporaryFolder _folder = new();
     private readonly List<ReleasedApplication> _applications = [];
@@ -59,16 +59,24 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public Task A_pool_of_0_3_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackAsync("0.3.0");
+    public async Task A_pool_of_0_3_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop()
+    {
+        await StartClusterAsync("0.3.0");
+        await EnableAuthAsync();
+        await CreateSpaceAsync("older");
+        await _spaces[0].PutAsync("key", "kept");
+        await RefuseAndUpgradeTogetherAsync();
+        Assert.NotNull((await _spaces[0].GetManyAsync(["key"]))[0].Version);
+        await StartApplicationAsync("older");
+        await AssertSharesAccessAsync(_members[0]);
+        await AssertServesSpacesAsync();
+        await FinishAsync();
+    }
 
     [EarlierReleaseFact]
-    public Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackAsync("0.4.0");
-
-    private async Task UpgradeAndRollBackAsync(string version)
+    public async Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
     {
-        await StartClusterAsync(version);
+        await StartClusterAsync("0.4.0");
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
@@ -166,7 +174,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await Task.WhenAll(_members.Select(node => node.StopAsync()));
         foreach (var node in _members) Start(node, upgrade: true);
         await UntilAliveAsync();
-        await UntilInEverySpaceAsync(nodes => nodes.All(node => node.Keys == keys));
+        await Poll.UntilAsync(StatusAsync, nodes => nodes.All(node => node.Keys == keys));
         // The application counts from zero.
         await _client.DeleteAsync(KeyRange.Prefix("count/"));
         await StartApplicationAsync();
@@ -195,13 +203,18 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task StartSpaceAsync(string space)
     {
+        await CreateSpaceAsync(space);
+        await StartApplicationAsync(space);
+    }
+
+    private async Task CreateSpaceAsync(string space)
+    {
         _spacePorts.Add(Ports.Next(10));
         await _client.CreateSpaceAsync(
             space, new() { QuotaBytes = 64 << 20, EtcdPort = _spacePorts[^1] }, new("app", "app-password"));
         _spaces.Add(await RecoverKvClient.ConnectAsync(
             _members.Select(node => node.Address), LoginOf("app") with { Space = space }));
         await UntilAliveAsync();
-        await StartApplicationAsync(space);
     }
 
     // One space fills it, so that those of the applications stay on the members.
