@@ -4,7 +4,7 @@ namespace RecoverKV.Client;
 
 /// <summary>
 /// Provides the client for a component that may start before the nodes do. It connects in the background, for as long
-/// as that takes. Thread-safe.
+/// as that takes, or on demand. Thread-safe.
 /// </summary>
 internal sealed class ClientSource : IAsyncDisposable
 {
@@ -12,8 +12,9 @@ internal sealed class ClientSource : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly IReadOnlyList<string>? _contactPoints;
     private readonly RecoverKvClientOptions _options;
-    private readonly bool _followsNewCluster;
+    private readonly bool _followsNewCluster, _isOnDemand;
     private Task<RecoverKvClient>? _connected;
+    private IReadOnlyList<string>? _nextContactPoints;
     private volatile string? _lastFailure;
 
     /// <summary>Starts to connect. A front's client starts with its first use, because it has a thread.</summary>
@@ -21,11 +22,15 @@ internal sealed class ClientSource : IAsyncDisposable
     /// <param name="options">The options of the client.</param>
     /// <param name="followsNewCluster">Whether to connect again when the nodes have become a different cluster, which
     /// the previous client refuses to use.</param>
-    internal ClientSource(IReadOnlyList<string> contactPoints, RecoverKvClientOptions options, bool followsNewCluster)
+    /// <param name="onDemand">Whether to connect only when the client is asked for. A failed attempt is then reported
+    /// to those who wait for it, and the next use makes another one.</param>
+    internal ClientSource(
+        IReadOnlyList<string> contactPoints, RecoverKvClientOptions options, bool followsNewCluster,
+        bool onDemand = false)
     {
-        (_contactPoints, _followsNewCluster) = (contactPoints, followsNewCluster);
+        (_contactPoints, _followsNewCluster, _isOnDemand) = (contactPoints, followsNewCluster, onDemand);
         _options = options with { DefersLoginFailure = true };
-        if (options.Home is null) _connected = ConnectAsync(contactPoints);
+        if (options.Home is null && !onDemand) _connected = ConnectAsync();
     }
 
     /// <summary>Provides a client that its owner has connected and will dispose.</summary>
@@ -47,11 +52,13 @@ internal sealed class ClientSource : IAsyncDisposable
         {
             lock (_gate)
             {
+                if (_isOnDemand && _end.IsCancellationRequested)
+                    throw new InvalidOperationException("The client was closed.");
                 if (_followsNewCluster && _connected is { IsCompletedSuccessfully: true, Result.IsReplaced: true })
                     _connected = ReplaceAsync(_connected);
-                if (_connected is not null) return _connected;
+                if (_connected is not null && !(_isOnDemand && _connected.IsFaulted)) return _connected;
                 // It must not keep the context of the call that happens to start it.
-                using (ExecutionContext.SuppressFlow()) return _connected = ConnectAsync(_contactPoints!);
+                using (ExecutionContext.SuppressFlow()) return _connected = ConnectAsync();
             }
         }
     }
@@ -89,9 +96,9 @@ internal sealed class ClientSource : IAsyncDisposable
     private async Task<RecoverKvClient> ReplaceAsync(Task<RecoverKvClient> previous)
     {
         _options.Listener?.ClusterReplaced();
-        var contactPoints = (await previous.ConfigureAwait(false)).NextContactPoints(_contactPoints!);
+        _nextContactPoints = (await previous.ConfigureAwait(false)).NextContactPoints(_contactPoints!);
         await CloseAsync(previous).ResumeOnWorker();
-        return await ConnectAsync(contactPoints).ResumeOnWorker();
+        return await ConnectAsync().ResumeOnWorker();
     }
 
     private void Failed(string reason)
@@ -100,9 +107,9 @@ internal sealed class ClientSource : IAsyncDisposable
         _options.Listener?.ConnectFailed(reason);
     }
 
-    private async Task<RecoverKvClient> ConnectAsync(IReadOnlyList<string> contactPoints)
+    private async Task<RecoverKvClient> ConnectAsync()
     {
-        var end = _end.Token;
+        var (contactPoints, end) = (_nextContactPoints ?? _contactPoints!, _end.Token);
         while (true)
         {
             try
@@ -112,11 +119,11 @@ internal sealed class ClientSource : IAsyncDisposable
                 else _options.Listener?.Connected();
                 return client;
             }
-            catch (NotDoneException e)
+            catch (NotDoneException e) when (!_isOnDemand)
             {
                 Failed(e.Message);
             }
-            catch (ArgumentException e) when (_options.Tls is not null)
+            catch (ArgumentException e) when (!_isOnDemand && _options.Tls is not null)
             {
                 // The certificate files may be in the middle of a rotation.
                 Failed(e.Message);

@@ -24,7 +24,7 @@ public sealed class RecoverKvLease : AkkaLease
     public const string ConfigPath = "akka.coordination.lease.recoverkv";
 
     private readonly LeaseStoreSettings _store;
-    private readonly LazyClient _client;
+    private readonly ClientSource _client;
     private readonly ILoggingAdapter _log;
 
     // Completes when the latest operation has ended. The fields below are written by one operation at a time.
@@ -80,7 +80,7 @@ public sealed class RecoverKvLease : AkkaLease
         await RevokeAsync(timeout).ConfigureAwait(false);
 
         // Owners that wait for the lease ask again and again. A read costs the cluster no write.
-        var client = await _client.GetAsync(timeout).ConfigureAwait(false);
+        var client = await _client.Current.WaitAsync(timeout).ConfigureAwait(false);
         var query = new RangeQuery { Range = KeyRange.Only(_store.Key), KeysOnly = true };
         var found = await client.RangeAsync(query, cancellationToken: timeout).ConfigureAwait(false);
         if (found.Items.Count > 0) return false;

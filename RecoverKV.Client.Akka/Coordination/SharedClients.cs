@@ -9,15 +9,15 @@ namespace RecoverKV.Client.Akka.Coordination;
 /// </summary>
 internal sealed class SharedClients(ActorSystem system) : IExtension
 {
-    private readonly ConcurrentDictionary<(string, RecoverKvClientOptions), LazyClient> _clients = new();
+    private readonly ConcurrentDictionary<(string, RecoverKvClientOptions), ClientSource> _clients = new();
 
     internal static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 
-    internal LazyClient Get(IReadOnlyList<string> endpoints, RecoverKvClientOptions options) =>
+    internal ClientSource Get(IReadOnlyList<string> endpoints, RecoverKvClientOptions options) =>
         _clients.GetOrAdd((string.Join(',', endpoints), options), _ =>
         {
-            var client = new LazyClient(endpoints, options);
-            system.RegisterOnTermination(client.Close);
+            var client = new ClientSource(endpoints, options, followsNewCluster: true, onDemand: true);
+            system.RegisterOnTermination(() => client.DisposeAsync().AsTask());
             return client;
         });
 

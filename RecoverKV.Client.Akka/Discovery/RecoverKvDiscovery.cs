@@ -13,7 +13,7 @@ namespace RecoverKV.Client.Akka.Discovery;
 /// <summary>Passes the cluster's addresses to <see cref="RecoverKvDiscovery"/>.</summary>
 internal sealed class DiscoverySetup(string[] contactPoints, RecoverKvClientOptions options) : Setup
 {
-    public LazyClient ClientOf(ActorSystem system) => SharedClients.Of(system).Get(contactPoints, options);
+    public ClientSource ClientOf(ActorSystem system) => SharedClients.Of(system).Get(contactPoints, options);
 }
 
 /// <summary>A method of Akka.Discovery. Each instance of a service is a key on a lease, whose value is its address.
@@ -25,7 +25,7 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
 
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15), RetryDelay = TimeSpan.FromSeconds(2);
 
-    private readonly LazyClient _client = system.Settings.Setup.Get<DiscoverySetup>().Value.ClientOf(system);
+    private readonly ClientSource _client = system.Settings.Setup.Get<DiscoverySetup>().Value.ClientOf(system);
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, nameof(RecoverKvDiscovery));
     private readonly CancellationTokenSource _end = new();
 
@@ -35,7 +35,7 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
         using var limit = new CancellationTokenSource(resolveTimeout);
         try
         {
-            var client = await _client.GetAsync(limit.Token).ConfigureAwait(false);
+            var client = await _client.Current.WaitAsync(limit.Token).ConfigureAwait(false);
             var found = await client.RangeAsync(KeyRange.Prefix(PrefixOf(lookup.ServiceName)), limit.Token)
                 .ConfigureAwait(false);
             return new Resolved(lookup.ServiceName, found.Items.SelectMany(item => Parse(item.Text)));
@@ -76,7 +76,7 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
         {
             try
             {
-                var client = await _client.GetAsync(end).ConfigureAwait(false);
+                var client = await _client.Current.WaitAsync(end).ConfigureAwait(false);
                 var lease = await client.GrantLeaseAsync(TimeToLive, cancellationToken: end).ConfigureAwait(false);
                 await using var revoke = lease.ConfigureAwait(false);
                 await client.PutAsync(key, address, new PutOptions { Lease = lease.Id }, end).ConfigureAwait(false);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka.Coordination;
+using RecoverKV.MultiNode.Specs.Integrations;
 using RecoverKV.Server.Testing;
 
 namespace RecoverKV.MultiNode.Specs.Extensions;
@@ -30,5 +31,20 @@ public sealed class SpaceOptionSpec
 
         Assert.Equal("ann", (await services.GetRequiredService<IRecoverKvClient>().GetAsync("akka/leases/job")).Text);
         Assert.Null((await admin.GetAsync("akka/leases/job")).Text);
+    }
+
+    [Fact]
+    public async Task A_lease_reports_an_unknown_space_until_it_exists_and_fails_after_its_system_has_terminated()
+    {
+        await using var cluster = await RecoverKvTestCluster.StartAsync(1);
+        using var system = ActorSystem.Create("app", AkkaLeaseSpec.ConfigOf(cluster.Endpoints, "space = late"));
+        var lease = LeaseProvider.Get(system).GetLease("job", RecoverKvLease.ConfigPath, "ann");
+        Assert.Contains("\"late\"", (await Assert.ThrowsAsync<LeaseException>(lease.Acquire)).Message);
+
+        await cluster.Client.CreateSpaceAsync("late", new() { QuotaBytes = 16 * 1024 * 1024 });
+        Assert.True(await lease.Acquire() && await lease.Release());
+
+        await system.Terminate();
+        Assert.Contains("closed", (await Assert.ThrowsAsync<LeaseException>(lease.Acquire)).Message);
     }
 }

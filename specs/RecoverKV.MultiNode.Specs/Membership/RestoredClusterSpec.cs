@@ -175,7 +175,7 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         var cluster = await StartClusterAsync(1, tls: false);
         string[] contact = [cluster["n1"].Endpoint];
         await using var source = new ClientSource(contact, Patient, followsNewCluster: true);
-        var coordination = new Client.Akka.Coordination.LazyClient(contact, Patient);
+        await using var coordination = new ClientSource(contact, Patient, followsNewCluster: true, onDemand: true);
         RecoverKvClient[] old = [await source.GetAsync(default), await coordination.GetAsync(default)];
         await old[0].PutAsync("k", "v");
         var joiner = await ReplaceFirstAsync(cluster, old[0]);
@@ -189,6 +189,5 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         await Poll.UntilAsync(() => old.All(client => client.IsReplaced));
         Assert.Equal("v", (await (await source.GetAsync(default)).GetAsync("k")).Text);
         Assert.Equal("v", (await (await coordination.GetAsync(default)).GetAsync("k")).Text);
-        coordination.Close();
     }
 }
