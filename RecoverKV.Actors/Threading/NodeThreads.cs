@@ -11,7 +11,8 @@ namespace RecoverKV.Actors.Threading;
 /// they have no work.</summary>
 internal static class NodeThreads
 {
-    private static readonly SpareThreads Workers = new("RecoverKV node", 8 + 2 * Environment.ProcessorCount);
+    private static readonly SpareThreads Workers =
+        new("RecoverKV node", maxSpare: 8 + 2 * Environment.ProcessorCount, TimeSpan.FromSeconds(10));
 
     /// <summary>Waits for the sockets of embedded nodes; null if the thread pool does.</summary>
     public static EventLoop? Loop { get; private set; } = new();
@@ -25,7 +26,7 @@ internal static class NodeThreads
     /// <summary>Runs work that does not throw.</summary>
     public static void Run(IThreadPoolWorkItem work)
     {
-        if (Loop is null || !Workers.TryRun(work)) ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+        if (Loop is null || !Workers.TryRun(work.Execute)) ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
     /// <summary>Starts a method that uses sockets, on a thread on which their operations complete.</summary>

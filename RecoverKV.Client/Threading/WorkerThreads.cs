@@ -9,22 +9,11 @@ namespace RecoverKV.Client.Threading;
 /// </summary>
 internal static class WorkerThreads
 {
-    private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(250);
-    private static readonly object s_gate = new();
-    private static readonly Queue<Action> s_queue = new();
-
-    // Threads that are starting or idle.
-    private static int s_available;
+    private static readonly SpareThreads s_threads =
+        new("RecoverKV work", maxSpare: int.MaxValue, TimeSpan.FromMilliseconds(250), new NoInlining());
 
     /// <summary>Runs work that does not throw.</summary>
-    internal static void Run(Action work)
-    {
-        lock (s_gate)
-        {
-            s_queue.Enqueue(work);
-            WakeOrStartThread();
-        }
-    }
+    internal static void Run(Action work) => s_threads.Run(work);
 
     /// <summary>Runs a function. It is not an error if nobody observes its exception.</summary>
     internal static Task<T> RunAsync<T>(Func<T> function)
@@ -44,39 +33,6 @@ internal static class WorkerThreads
 
     /// <inheritdoc cref="ResumeOnWorker{T}"/>
     internal static Awaiter<object?> ResumeOnWorker(this Task task) => new(task);
-
-    private static void WakeOrStartThread()
-    {
-        if (s_available > 0)
-        {
-            Monitor.Pulse(s_gate);
-            return;
-        }
-
-        new Thread(Work) { IsBackground = true, Name = "RecoverKV work" }.UnsafeStart();
-        s_available++;
-    }
-
-    private static void Work()
-    {
-        SynchronizationContext.SetSynchronizationContext(new NoInlining());
-        while (Take() is { } work)
-        {
-            work();
-            lock (s_gate) s_available++;
-        }
-    }
-
-    private static Action? Take()
-    {
-        lock (s_gate)
-        {
-            if (s_queue.Count == 0) Monitor.Wait(s_gate, IdleTime);
-            s_available--;
-            if (s_queue.TryDequeue(out var work) && s_queue.Count > 0) WakeOrStartThread();
-            return work;
-        }
-    }
 
     internal readonly struct Awaiter<T>(Task task) : INotifyCompletion
     {

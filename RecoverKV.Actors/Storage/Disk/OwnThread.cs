@@ -1,4 +1,4 @@
-using RecoverKV.Actors.Threading;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -8,7 +8,7 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class OwnThread
 {
-    private static readonly SpareThreads Threads = new("disk work", maxSpare: 4);
+    private static readonly SpareThreads Threads = new("disk work", maxSpare: 4, TimeSpan.FromSeconds(10));
 
     /// <summary>Runs the work on a thread that does nothing else meanwhile.</summary>
     public static Task<T> Run<T>(Func<T> work, CancellationToken cancellation = default) =>

@@ -1,20 +1,21 @@
 using System.Runtime.CompilerServices;
 
-namespace RecoverKV.Actors.Threading;
+namespace RecoverKV.Client.Threading;
 
 /// <summary>Runs each work item at once, on a thread that has finished its last one or else on a new one. Starting a
 /// thread waits for it by yielding, which takes seconds on a machine that is short of CPU time. Thread-safe.</summary>
 /// <param name="name">The name of the threads.</param>
 /// <param name="maxSpare">How many threads may wait for work.</param>
-internal sealed class SpareThreads(string name, int maxSpare) : TaskScheduler
+/// <param name="linger">For how long each waits before it ends.</param>
+/// <param name="context">The synchronization context of the threads.</param>
+internal sealed class SpareThreads(string name, int maxSpare, TimeSpan linger, SynchronizationContext? context = null)
+    : TaskScheduler
 {
-    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
-
-    private readonly Queue<IThreadPoolWorkItem> _handedOver = new();
+    private readonly Queue<Action> _handedOver = new();
     private int _spare;
 
     /// <summary>Runs work that does not throw. Returns false if the system refuses a further thread.</summary>
-    public bool TryRun(IThreadPoolWorkItem work)
+    public bool TryRun(Action work)
     {
         try
         {
@@ -27,7 +28,8 @@ internal sealed class SpareThreads(string name, int maxSpare) : TaskScheduler
         }
     }
 
-    private void Run(IThreadPoolWorkItem work)
+    /// <summary>Runs work that does not throw.</summary>
+    public void Run(Action work)
     {
         lock (_handedOver)
         {
@@ -39,11 +41,11 @@ internal sealed class SpareThreads(string name, int maxSpare) : TaskScheduler
             }
         }
 
-        new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart(new Queue<IThreadPoolWorkItem>([work]));
+        new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart(new Queue<Action>([work]));
     }
 
     /// <inheritdoc/>
-    protected override void QueueTask(Task task) => Run(new QueuedTask(this, task));
+    protected override void QueueTask(Task task) => Run(() => TryExecuteTask(task));
 
     /// <inheritdoc/>
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
@@ -53,30 +55,26 @@ internal sealed class SpareThreads(string name, int maxSpare) : TaskScheduler
 
     // A thread that waits must not keep the result of its last task alive.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void RunNext(Queue<IThreadPoolWorkItem> own) => own.Dequeue().Execute();
+    private static void RunNext(Queue<Action> own) => own.Dequeue().Invoke();
 
     private void Work(object? state)
     {
-        var own = (Queue<IThreadPoolWorkItem>)state!;
+        SynchronizationContext.SetSynchronizationContext(context);
+        var own = (Queue<Action>)state!;
         do RunNext(own);
         while (TryTake(own));
     }
 
-    private bool TryTake(Queue<IThreadPoolWorkItem> own)
+    private bool TryTake(Queue<Action> own)
     {
         lock (_handedOver)
         {
             if (_spare == maxSpare) return false;
             _spare++;
-            if (_handedOver.Count == 0) Monitor.Wait(_handedOver, Linger);
+            if (_handedOver.Count == 0) Monitor.Wait(_handedOver, linger);
             _spare--;
             if (_handedOver.TryDequeue(out var work)) own.Enqueue(work);
             return work is not null;
         }
-    }
-
-    private sealed class QueuedTask(SpareThreads threads, Task task) : IThreadPoolWorkItem
-    {
-        public void Execute() => threads.TryExecuteTask(task);
     }
 }
