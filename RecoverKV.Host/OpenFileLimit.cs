@@ -23,7 +23,7 @@ internal static class OpenFileLimit
     /// <exception cref="TooFewDescriptorsException">The limit is too low.</exception>
     public static void CheckForNode()
     {
-        if (FileDescriptorBudget.OfThisProcess().Limit is <= 128 and var limit)
+        if (FileDescriptorBudget.OfProcess.Limit is <= 128 and var limit)
             throw new TooFewDescriptorsException(limit);
     }
 

@@ -29,7 +29,9 @@ internal sealed class ClientListener
     private readonly ExtendedActorSystem _system;
     private readonly ListenerContext _context;
     private readonly Strand _strand;
-    private readonly ConcurrentDictionary<ClientConnection, byte> _connections = [];
+
+    // Each with the key space that its handshake has named.
+    private readonly ConcurrentDictionary<ClientConnection, string> _connections = [];
 
     // The memory for partly received large requests, and for responses that clients have not read.
     private readonly ByteBudget _incoming;
@@ -56,13 +58,13 @@ internal sealed class ClientListener
 
     /// <summary>Whether a key space may have another connection, if need be in place of an idle one of its
     /// own.</summary>
+    /// <param name="request">Its handshake. A node's front has not proven yet that it is one.</param>
     /// <param name="freeDescriptors">The file descriptors that are left for clients.</param>
-    /// <param name="isFront">Whether it says that it is a node's front, which it has not proven yet.</param>
-    internal bool Admits(long freeDescriptors, bool isFront)
+    internal bool Admits(HandshakeRequest request, long freeDescriptors)
     {
-        var extra = isFront ? ForFronts : 0;
+        var extra = request.IsFront ? ForFronts : 0;
         return _connections.Count - extra < _context.Settings.Memory.Connections
-            && ConnectionShares.OfProcess.Admits(_context.Settings.Space!.Name, freeDescriptors + extra)
+            && ConnectionShares.OfProcess.Admits(request.Space, freeDescriptors + extra)
             || TryEvict();
     }
 
@@ -72,16 +74,15 @@ internal sealed class ClientListener
     /// <summary>Serves a client's connection after its handshake. That of a node's front does not count in the
     /// metrics.</summary>
     internal void Enter(
-        Socket socket, Stream stream, FrameReader incoming, bool isFront = false, ClientCredentials? credentials = null)
+        Socket socket, Stream stream, FrameReader incoming, HandshakeRequest request, ClientCredentials credentials)
     {
-        credentials ??= new ClientCredentials(socket.RemoteEndPoint, isEncrypted: false, null);
         incoming.MaxLength = _context.FrameSize;
         var link = new FrameLink(socket, stream, _strand, incoming, budget: _outgoing);
         var connection = new ClientConnection(
             _system.Provider, this, link, $"{socket.RemoteEndPoint}", credentials,
-            isFront ? null : NodeMetrics.Of(_system));
-        if (_context.Settings.Space is { } space) ConnectionShares.OfProcess.Add(space.Name);
-        _connections.TryAdd(connection, 0);
+            request.IsFront ? null : NodeMetrics.Of(_system));
+        ConnectionShares.OfProcess.Add(request.Space);
+        _connections.TryAdd(connection, request.Space);
         if (_closed) link.Close();
         Errors.Observe("a new connection", BeginAsync(connection));
     }
@@ -92,8 +93,8 @@ internal sealed class ClientListener
     /// <summary>Stops counting a connection; false if that has been done.</summary>
     internal bool Leave(ClientConnection connection)
     {
-        if (!_connections.TryRemove(connection, out _)) return false;
-        if (_context.Settings.Space is { } space) ConnectionShares.OfProcess.Remove(space.Name);
+        if (!_connections.TryRemove(connection, out var space)) return false;
+        ConnectionShares.OfProcess.Remove(space);
         return true;
     }
 

@@ -83,7 +83,7 @@ internal sealed class ConnectionAcceptor(
                 var client = new ClientCredentials(socket.RemoteEndPoint, secured is not null, secured?.Certificate);
                 var route = context.Spaces?.Route(request)
                     ?? new SpaceRoute(null, request.Space.Length == 0 ? "" : "this node serves only the default space");
-                if (route.Clients?.Admits(descriptors.FreeAfter(socket), request.IsFront) == false)
+                if (route.Clients?.Admits(request, descriptors.FreeAfter(socket)) == false)
                     route = new SpaceRoute(null, ConnectionShares.Refusal(request.Space));
                 var response = route.Refusal.Length > 0
                     ? new HandshakeResponse(0, route.Refusal, Redirect: route.Redirect)

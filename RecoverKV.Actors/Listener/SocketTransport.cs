@@ -26,8 +26,6 @@ namespace RecoverKV.Actors.Listener;
 internal sealed class SocketTransport : Transport
 {
     private const string Ending = "the actor system is shutting down";
-    private static readonly TimeSpan AcceptAgain = TimeSpan.FromMilliseconds(100);
-
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<AkkaLink, EndPoint?> _links = [];
@@ -39,7 +37,7 @@ internal sealed class SocketTransport : Transport
     private readonly ILoggingAdapter _log;
     private readonly Strand _strand;
     private readonly int _longest;
-    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
+    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfProcess;
     private readonly PendingHandshakes _handshakes;
     private readonly ConnectionAcceptor _acceptor;
     private readonly PeerConnector _connector;
@@ -88,7 +86,8 @@ internal sealed class SocketTransport : Transport
     {
         ResolveCache.EndWith(System);
         var host = Config.GetString("hostname") is { Length: > 0 } name ? name : IPAddress.Any.ToString();
-        var servers = Bind(await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"));
+        var servers = ListenAddresses.Bind(
+            await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"), Config.GetInt("backlog"), Prepare);
         var listeners = servers.ConvertAll(server => new NodeSockets.Listener(server));
         _stopListening = () => listeners.ForEach(listener => listener.Dispose());
         _loop = _acceptor.KeepLoop();
@@ -167,33 +166,11 @@ internal sealed class SocketTransport : Transport
         return [Array.Find(addresses, a => a.AddressFamily == family) ?? addresses[0]];
     }
 
-    /// <summary>Listens on the same port at all of these addresses, or at none.</summary>
-    private List<Socket> Bind(IPAddress[] addresses, int port)
+    private void Prepare(Socket server)
     {
-        List<Socket> servers = [];
-        try
-        {
-            foreach (var address in addresses)
-            {
-                var server = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                servers.Add(server);
-                _descriptors.Check(server);
-                // "::" takes IPv4 as well.
-                if (address.Equals(IPAddress.IPv6Any)) server.DualMode = true;
-                // Connections inherit it, from their first segment on.
-                SetBuffers(server);
-                server.Bind(new IPEndPoint(address, port));
-                server.Listen(Config.GetInt("backlog"));
-                port = ((IPEndPoint)server.LocalEndPoint!).Port;
-            }
-
-            return servers;
-        }
-        catch
-        {
-            servers.ForEach(server => server.Dispose());
-            throw;
-        }
+        _descriptors.Check(server);
+        // Connections inherit them, from their first segment on.
+        SetBuffers(server);
     }
 
     private void Reserve(Socket socket)
@@ -234,25 +211,9 @@ internal sealed class SocketTransport : Transport
     private async Task AcceptAsync(NodeSockets.Listener server)
     {
         var listener = await _listener.Task.ConfigureAwait(false);
-        while (true)
-        {
-            try
-            {
-                var socket = await server.AcceptAsync().ConfigureAwait(false);
-                _clients.Errors.Observe("a handshake", WelcomeAsync(socket, listener));
-            }
-            catch (Exception e) when (e is ObjectDisposedException
-                or SocketException { SocketErrorCode: SocketError.OperationAborted })
-            {
-                return;
-            }
-            catch (SocketException e)
-            {
-                // Such as no file descriptors left: those who wait are accepted later.
-                _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
-                await Task.Delay(AcceptAgain, NodeThreads.Time).ConfigureAwait(false);
-            }
-        }
+        await NodeSockets.AcceptAllAsync(
+            server.AcceptAsync, socket => _clients.Errors.Observe("a handshake", WelcomeAsync(socket, listener)),
+            _warnings).ConfigureAwait(false);
     }
 
     /// <summary>What was accepted becomes a connection once it has said what it is for.</summary>
@@ -280,7 +241,7 @@ internal sealed class SocketTransport : Transport
             {
                 // A space has its own memory for requests. Its client has waited for the echo of its name.
                 incoming.Dispose();
-                space.Enter(socket, stream, space.NewReader(), request.IsFront, client);
+                space.Enter(socket, stream, space.NewReader(), request, client!);
             }
             else if (request.Role is Role.Spaces or Role.Tunnel && _context.Spaces is { } spaces)
             {
@@ -288,7 +249,7 @@ internal sealed class SocketTransport : Transport
             }
             else if (request.Role == Role.Client)
             {
-                _clients.Enter(socket, stream, incoming, request.IsFront, client);
+                _clients.Enter(socket, stream, incoming, request, client!);
             }
             else if (request.Role == Role.Node)
             {

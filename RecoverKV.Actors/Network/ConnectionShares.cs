@@ -2,7 +2,7 @@ namespace RecoverKV.Actors.Network;
 
 /// <summary>
 /// Shares a limited number of connections out among key spaces. A space gets another one only while it has fewer than
-/// are free, so one space takes at most half, and the next at most half of the rest. The default space is not counted.
+/// are free, so one space takes at most half, and the next at most half of the rest. The default space is not limited.
 /// Thread-safe.
 /// </summary>
 internal sealed class ConnectionShares

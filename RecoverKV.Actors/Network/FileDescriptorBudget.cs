@@ -11,6 +11,9 @@ namespace RecoverKV.Actors.Network;
 /// <param name="limit">The process's limit on open files.</param>
 internal sealed class FileDescriptorBudget(int limit)
 {
+    /// <summary>That of this process; without a limit where the system does not tell one.</summary>
+    internal static FileDescriptorBudget OfProcess { get; } = ReadLimit();
+
     /// <summary>How many the process may have open.</summary>
     internal int Limit => limit;
 
@@ -23,8 +26,7 @@ internal sealed class FileDescriptorBudget(int limit)
     // Kept from peers as well.
     private int Last => Math.Clamp(limit / 32, 4, 32);
 
-    /// <summary>Of this process; without a limit where the system does not tell one.</summary>
-    internal static FileDescriptorBudget OfThisProcess()
+    private static FileDescriptorBudget ReadLimit()
     {
         const string name = "Max open files";
         try

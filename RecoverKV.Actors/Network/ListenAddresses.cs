@@ -4,7 +4,7 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>Finds the addresses on which to listen for a configured host.</summary>
+/// <summary>Finds the addresses of a configured host, and listens on them.</summary>
 internal static class ListenAddresses
 {
     /// <summary>Returns an IP address as it is, and for a name those of its addresses that this machine has. For
@@ -18,6 +18,33 @@ internal static class ListenAddresses
         return Array.FindAll(all, IsLocal) is { Length: > 0 } local ? local : throw new SocketException(
             (int)SocketError.AddressNotAvailable,
             $"{host} resolves to {string.Join(", ", all.AsEnumerable())}, but this machine has no such address");
+    }
+
+    /// <summary>Listens on the same port at all of these addresses, or at none.</summary>
+    internal static List<Socket> Bind(IPAddress[] addresses, int port, int backlog, Action<Socket>? prepare = null)
+    {
+        List<Socket> servers = [];
+        try
+        {
+            foreach (var address in addresses)
+            {
+                var server = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                servers.Add(server);
+                prepare?.Invoke(server);
+                // "::" takes IPv4 as well.
+                if (address.Equals(IPAddress.IPv6Any)) server.DualMode = true;
+                server.Bind(new IPEndPoint(address, port));
+                server.Listen(backlog);
+                port = ((IPEndPoint)server.LocalEndPoint!).Port;
+            }
+
+            return servers;
+        }
+        catch
+        {
+            servers.ForEach(server => server.Dispose());
+            throw;
+        }
     }
 
     private static bool IsLocal(IPAddress address)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
@@ -9,6 +10,8 @@ namespace RecoverKV.Actors.Network;
 /// <summary>Sockets whose operations complete on the <see cref="NodeThreads"/>.</summary>
 internal static class NodeSockets
 {
+    private static readonly TimeSpan AcceptAgain = TimeSpan.FromMilliseconds(100);
+
     /// <summary>A stream that owns a connected socket.</summary>
     public static Stream StreamOf(Socket socket) =>
         NodeThreads.Loop is { } loop ? new PolledStream(socket, loop) : new NetworkStream(socket, ownsSocket: true);
@@ -26,6 +29,29 @@ internal static class NodeSockets
 
         var socket = await TcpConnector.ConnectAsync(addresses, port, configure, limit).ConfigureAwait(false);
         return (socket, StreamOf(socket));
+    }
+
+    /// <summary>Passes on the connections of a listener until that is disposed.</summary>
+    public static async Task AcceptAllAsync(Func<Task<Socket>> accept, Action<Socket> serve, RateLimitedLog warnings)
+    {
+        while (true)
+        {
+            try
+            {
+                serve(await accept().ConfigureAwait(false));
+            }
+            catch (Exception e) when (e is ObjectDisposedException
+                or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            {
+                return;
+            }
+            catch (SocketException e)
+            {
+                // Such as no file descriptors left: those who wait are accepted later.
+                warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
+                await Task.Delay(AcceptAgain, NodeThreads.Time).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Owns a socket that listens.</summary>

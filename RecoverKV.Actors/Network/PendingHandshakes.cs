@@ -12,8 +12,8 @@ namespace RecoverKV.Actors.Network;
 /// <param name="delays">Extends that time while peers are slow.</param>
 internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, ConnectDelays? delays = null)
 {
-    private readonly Lock _gate = new();
-    private readonly LinkedList<Socket> _waiting = new();
+    private readonly PortConnections _waiting = new(maxWaiting);
+    private volatile bool _isClosed;
 
     /// <summary>What a connection comes to by what is said over it; default if nothing in time, or by a failure. Then
     /// it is closed.</summary>
@@ -23,9 +23,9 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, Connec
     internal async Task<T?> ListenAsync<T>(Socket connection, Func<CancellationToken, Task<T?>> talk, Action crowdedOut)
         where T : class
     {
-        var place = Enter(connection, crowdedOut);
+        // All are silent until they leave, so there is always a place.
+        var place = _waiting.TryAdd(GiveWay)!;
         T? said = null;
-        var stays = false;
         try
         {
             using var limit = new CancellationTokenSource(timeout + (delays?.Longest ?? default), NodeThreads.Time);
@@ -36,54 +36,25 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, Connec
         {
             // It broke, was silent for too long, had to make place, or sends no frames.
         }
-
         finally
         {
-            stays = Leave(place);
-            if (said is null || !stays) connection.Dispose();
+            if (!place.Leave()) said = null;
+            if (said is null) connection.Dispose();
         }
 
-        return stays ? said : null;
+        return said;
+
+        void GiveWay()
+        {
+            connection.Dispose();
+            if (!_isClosed) crowdedOut();
+        }
     }
 
     /// <summary>Closes them all.</summary>
     internal void Close()
     {
-        lock (_gate)
-        {
-            foreach (var socket in _waiting) socket.Dispose();
-        }
-    }
-
-    private LinkedListNode<Socket> Enter(Socket connection, Action crowdedOut)
-    {
-        Socket? oldest = null;
-        LinkedListNode<Socket> place;
-        lock (_gate)
-        {
-            if (_waiting.Count >= maxWaiting)
-            {
-                oldest = _waiting.First!.Value;
-                _waiting.RemoveFirst();
-            }
-
-            place = _waiting.AddLast(connection);
-        }
-
-        if (oldest is null) return place;
-        oldest.Dispose();
-        crowdedOut();
-        return place;
-    }
-
-    /// <summary>Whether it had not made place before.</summary>
-    private bool Leave(LinkedListNode<Socket> place)
-    {
-        lock (_gate)
-        {
-            if (place.List is null) return false;
-            _waiting.Remove(place);
-            return true;
-        }
+        _isClosed = true;
+        while (_waiting.CloseOldestSilent()) continue;
     }
 }

@@ -22,7 +22,6 @@ namespace RecoverKV.Server.ActorApi;
 internal sealed class ActorEndpoint : IAsyncDisposable
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeStore _node;
     private readonly List<Socket> _listeners;
@@ -30,7 +29,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private readonly NodeCredentials? _credentials;
     private readonly RateLimitedLog _warnings;
     private readonly FrontErrors _errors;
-    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
+    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfProcess;
     private readonly PendingHandshakes _handshakes;
     private readonly ByteBudget _partialFrames;
     private readonly Lock _gate = new();
@@ -50,7 +49,9 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         (_warnings, _errors) = (new RateLimitedLog(log), new FrontErrors(log));
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
         _partialFrames = new ByteBudget(settings.Memory.NativeRequests);
-        foreach (var listener in listeners) _ = AcceptAsync(listener);
+        foreach (var listener in listeners)
+            _ = NodeSockets.AcceptAllAsync(
+                listener.AcceptAsync, socket => _errors.Observe("a handshake", ServeAsync(socket)), _warnings);
     }
 
     /// <summary>The port that the endpoint listens on.</summary>
@@ -72,25 +73,14 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     {
         var api = node.Settings.ActorApi;
         var credentials = api.Tls ? node.Credentials : null;
-        List<Socket> listeners = [];
         try
         {
-            var port = api.Port;
-            foreach (var address in await ListenAddresses.OfAsync(api.Host, NameResolver.System))
-            {
-                var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                listeners.Add(listener);
-                if (address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
-                listener.Bind(new IPEndPoint(address, port));
-                listener.Listen();
-                port = ((IPEndPoint)listener.LocalEndPoint!).Port;
-            }
-
+            var addresses = await ListenAddresses.OfAsync(api.Host, NameResolver.System);
+            var listeners = ListenAddresses.Bind(addresses, api.Port, backlog: int.MaxValue);
             return new ActorEndpoint(node, listeners, credentials, log);
         }
         catch (SocketException e)
         {
-            listeners.ForEach(listener => listener.Dispose());
             var place = string.Create(CultureInfo.InvariantCulture, $"{api.Host}:{api.Port}");
             throw new NodeFailedException(e.SocketErrorCode == SocketError.AddressAlreadyInUse
                 ? $"{place} is in use: stop the process that listens on it, or choose another port for the actor API "
@@ -121,23 +111,6 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         if (last is null) return;
         await ((Task)last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (last.IsCompletedSuccessfully) await (await last).StopAsync();
-    }
-
-    private async Task AcceptAsync(Socket listener)
-    {
-        while (!_isDisposed)
-        {
-            try
-            {
-                _errors.Observe("a handshake", ServeAsync(await listener.AcceptAsync()));
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                if (_isDisposed) return;
-                _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
-                await Task.Delay(AcceptRetry);
-            }
-        }
     }
 
     private async Task ServeAsync(Socket socket)

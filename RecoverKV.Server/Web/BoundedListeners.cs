@@ -6,14 +6,15 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Server.Web;
 
 /// <summary>Accepts a connection only if the port has a place for it, and the process a file descriptor beside those
 /// that are kept for files and nodes. Kestrel by itself accepts all connections first, and counts them later.</summary>
-/// <param name="silent">The connections of the port.</param>
+/// <param name="connections">The connections of the port.</param>
 /// <param name="opening">See <see cref="WebPort.Opening"/>.</param>
-internal sealed class BoundedListeners(SilentConnections silent, Task opening) : IConnectionListenerFactory
+internal sealed class BoundedListeners(PortConnections connections, Task opening) : IConnectionListenerFactory
 {
     private const int KeepAliveSeconds = 30;
 
@@ -27,7 +28,7 @@ internal sealed class BoundedListeners(SilentConnections silent, Task opening) :
             opening.IsCompleted
                 ? await TransportOf(Bind).BindAsync(endpoint, cancellationToken)
                 : new ReservedListener(endpoint, Bind, opening, socket => TransportOf(_ => socket)),
-            silent);
+            connections);
 
     private static SocketTransportFactory TransportOf(Func<EndPoint, Socket> bind) => new(
         Options.Create(new SocketTransportOptions
@@ -49,18 +50,27 @@ internal sealed class BoundedListeners(SilentConnections silent, Task opening) :
         return socket;
     }
 
-    private sealed class Listener(IConnectionListener inner, SilentConnections silent) : IConnectionListener
+    private sealed class Listener(IConnectionListener inner, PortConnections connections) : IConnectionListener
     {
         public EndPoint EndPoint => inner.EndPoint;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
+            var files = FileDescriptorBudget.OfProcess;
             while (await inner.AcceptAsync(cancellationToken) is { } connection)
             {
                 var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
                 // Closing a silent connection frees a descriptor for the client's next attempt.
-                if (!SilentConnections.Files.MayKeep(socket, isPeer: false)) silent.CloseOldest();
-                else if (silent.TryAdd(connection, SilentConnections.Files.FreeAfter(socket))) return connection;
+                if (!files.MayKeep(socket, isPeer: false))
+                {
+                    connections.CloseOldestSilent();
+                }
+                else if (connections.TryAdd(connection.Abort, files.FreeAfter(socket)) is { } place)
+                {
+                    connection.Features.Set(place);
+                    return connection;
+                }
+
                 connection.Abort();
                 await connection.DisposeAsync();
             }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -18,8 +19,11 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
 {
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
+    // Many clients may connect at the same moment. Each has this long for its first request.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
     private readonly CancellationTokenSource _stopping = new();
-    private readonly SilentConnections _connections = new(port.MaxConnections);
+    private readonly PortConnections _connections = new(port.MaxConnections);
     private KestrelServer? _kestrel;
 
     /// <summary>Cancelled when the server begins to stop. It should end the front's streams.</summary>
@@ -54,7 +58,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
 
         Task ServeAsync(HttpContext http)
         {
-            _connections.Called(http);
+            http.Features.Get<PortConnections.Place>()?.EndSilence();
             return serve(http);
         }
     }
@@ -66,6 +70,15 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
         using var timeout = new CancellationTokenSource(ShutdownTimeout);
         if (_kestrel is not null) await _kestrel.StopAsync(timeout.Token);
         _kestrel?.Dispose();
+    }
+
+    // etcd's Go client connects to all its endpoints and may use only one, so a silent connection stays open unless
+    // there are many.
+    private static async Task KeepPlaceAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        using var place = connection.Features.GetRequiredFeature<PortConnections.Place>();
+        await using var timer = new Timer(_ => place.CloseExcessSilent(), null, Grace, Timeout.InfiniteTimeSpan);
+        await next(connection);
     }
 
     private async Task AddAsync(KestrelServerOptions options, ListenUrl url)
@@ -81,7 +94,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     private void Listen(ListenOptions listen, bool hasTls)
     {
         listen.Protocols = port.Protocols;
-        listen.Use(next => connection => _connections.RunAsync(connection, next));
+        listen.Use(next => connection => KeepPlaceAsync(connection, next));
         listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
         if (hasTls)
         {

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
-using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd.Metrics;
 
@@ -56,7 +56,7 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
         text.Counter("process_allocated_bytes_total", GC.GetTotalAllocatedBytes());
         text.Gauge("process_start_time_seconds", new DateTimeOffset(process.StartTime).ToUnixTimeSeconds());
         text.Gauge("process_open_fds", process.HandleCount);
-        text.Gauge("process_max_fds", SilentConnections.Files.Limit);
+        text.Gauge("process_max_fds", FileDescriptorBudget.OfProcess.Limit);
         text.Info("etcd_server_version", "server_version", node.Settings.Etcd.Version.ToString());
         text.Info("etcd_cluster_version", "cluster_version", node.Settings.Etcd.Version.ToString(2));
     }

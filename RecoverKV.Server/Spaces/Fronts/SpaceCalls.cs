@@ -107,7 +107,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
 
     /// <summary>Counts a client's connection for a space; false if the space has used up its share.</summary>
     public bool TryClaim(string name, IFeatureCollection connection, bool isOwnPort = false) =>
-        name == SpaceName.Default || connection.GetRequiredFeature<ConnectionOwner>().TryClaim(
+        name == SpaceName.Default || connection.GetRequiredFeature<PortConnections.Place>().TryClaim(
             name, host.Settings.Memory.ForQuota(host.Resolve(name)?.Quota ?? 0).Connections, isOwnPort);
 
     /// <summary>Takes the connection of a node that forwards calls.</summary>

@@ -75,7 +75,9 @@ public sealed class ClientListenerSpec : IAsyncLifetime
         var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(_listener.LocalEndpoint);
         var accepted = await _listener.AcceptSocketAsync();
-        _clients.Enter(accepted, new NetworkStream(accepted, ownsSocket: true), _clients.NewReader());
+        _clients.Enter(
+            accepted, new NetworkStream(accepted, ownsSocket: true), _clients.NewReader(), new(Role.Client),
+            new(accepted.RemoteEndPoint, isEncrypted: false, null));
         return client;
     }
 

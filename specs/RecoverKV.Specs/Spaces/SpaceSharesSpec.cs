@@ -1,7 +1,7 @@
 using System.Net;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client;
-using RecoverKV.Server.Web;
 using RecoverKV.Specs.Etcd;
 using static RecoverKV.Specs.Spaces.TestPool;
 
@@ -101,7 +101,8 @@ public sealed class SpaceSharesSpec
     [Fact]
     public void The_ports_of_a_space_together_take_half_of_the_file_descriptors()
     {
-        var owners = Enumerable.Range(0, 100).Select(i => new ConnectionOwner(new(), () => 1000, 100 - i)).ToList();
+        var owners = Enumerable.Range(0, 100).Select(i => new PortConnections(1000).TryAdd(() => { }, 100 - i)!)
+            .ToList();
 
         Assert.Equal(50, owners.Count(owner => owner.TryClaim("first", 1000)));
         Assert.Equal(25, owners.Skip(50).Count(owner => owner.TryClaim("second", 1000)));
