@@ -12,9 +12,12 @@ internal sealed class KeyRepository(IRecoverKvClient client, string prefix) : ID
 
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
-    public void StoreElement(XElement element, string friendlyName) =>
+    public void StoreElement(XElement element, string friendlyName)
+    {
+        ArgumentNullException.ThrowIfNull(element);
         client.PutAsync($"{prefix}{Guid.NewGuid()}", element.ToString(SaveOptions.DisableFormatting))
             .GetAwaiter().GetResult();
+    }
 
     public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
     {
@@ -32,14 +35,24 @@ internal sealed class KeyRepository(IRecoverKvClient client, string prefix) : ID
         }
     }
 
-    /// <summary>Calls the action once, and then after each change, until the watch fails.</summary>
-    public async Task WatchAsync(Action changed, CancellationToken cancellation)
+    /// <summary>Calls the action once, and then after each change, until the watch fails. If the change only adds
+    /// a key to the ring, the action gets its id.</summary>
+    public async Task WatchAsync(Action<Guid?> changed, CancellationToken cancellation)
     {
         var revision = (await client.RangeAsync(_range, cancellation).ConfigureAwait(false)).Revision;
-        changed();
+        changed(null);
         var changes = client.WatchAsync(_range, new() { FromRevision = revision + 1 }, cancellation);
-        await foreach (var _ in changes.ConfigureAwait(false)) changed();
+        await foreach (var change in changes.ConfigureAwait(false))
+        {
+            if (IsElement(change.Item)) changed(AddedKey(change));
+        }
     }
+
+    private static Guid? AddedKey(WatchEvent change) =>
+        change is { Kind: WatchEventKind.Put, Item.Version: 1 } && Parse(change.Item).Element is var element
+        && element.Name == "key" && Guid.TryParse(element.Attribute("id")?.Value, out var id)
+            ? id
+            : null;
 
     // An element that cannot be read is not skipped, because it may revoke a key.
     private static Stored Parse(KeyValue item)
@@ -55,11 +68,10 @@ internal sealed class KeyRepository(IRecoverKvClient client, string prefix) : ID
     }
 
     // The prefix of another application's ring may begin with this one.
+    private bool IsElement(KeyValue item) => Guid.TryParse(item.Key.Bytes.Span[new Key(prefix).Length..], out _);
+
     private Stored[] Read() =>
-    [
-        .. client.RangeAsync(_range).GetAwaiter().GetResult().Items
-            .Where(item => Guid.TryParse(item.Key.Bytes.Span[new Key(prefix).Length..], out _)).Select(Parse),
-    ];
+        [.. client.RangeAsync(_range).GetAwaiter().GetResult().Items.Where(IsElement).Select(Parse)];
 
     private sealed record Stored(Key Key, XElement Element) : IDeletableElement
     {

@@ -8,11 +8,15 @@ internal sealed class RecordedLog : ILoggerFactory, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();
 
-    /// <summary>Waits for a line that starts with <paramref name="start"/> and contains <paramref name="text"/>.
-    /// </summary>
-    public Task ExpectAsync(string start, string text = "") => Poll.UntilAsync(
-        () => _lines.Any(line => line.StartsWith(start, StringComparison.Ordinal) && line.Contains(text)),
-        what: $"the log has \"{start} ... {text}\"");
+    /// <summary>How many lines start with <paramref name="start"/> and contain <paramref name="text"/>.</summary>
+    public int Count(string start, string text = "") =>
+        _lines.Count(line => line.StartsWith(start, StringComparison.Ordinal) && line.Contains(text));
+
+    public bool Has(string start, string text = "") => Count(start, text) > 0;
+
+    /// <summary>Waits for such a line.</summary>
+    public Task ExpectAsync(string start, string text = "") =>
+        Poll.UntilAsync(() => Has(start, text), what: $"the log has \"{start} ... {text}\"");
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
