@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -65,9 +66,16 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
 
     // Other programs may write these keys too, and one bad value must not hide the other instances.
     private static ResolvedTarget[] Parse(string address) => address.LastIndexOf(':') is > 0 and var colon
-        && ushort.TryParse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)
-        ? [new(address[..colon], port, IPAddress.TryParse(address.AsSpan(0, colon), out var ip) ? ip : null)]
+        && ushort.TryParse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port) && port > 0
+        && Uri.CheckHostName(address[..colon]) != UriHostNameType.Unknown
+        ? [TargetOf(address[..colon], port)]
         : [];
+
+    // Akka.Management puts a target's IP address into a URI without brackets, and uses the host if there is none.
+    private static ResolvedTarget TargetOf(string host, int port) =>
+        IPAddress.TryParse(host, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6
+            ? new($"[{ip}]", port)
+            : new(host, port, ip);
 
     private async Task StayRegisteredAsync(string key, string address)
     {

@@ -17,7 +17,7 @@ internal static class ClusterMember
 {
     private const string Loopback = "127.0.0.1";
 
-    public static async Task RunAsync(string contact, int port)
+    public static async Task RunAsync(string contact, int port, string management)
     {
         var nodes = contact.Split(',');
         var lease = new RecoverKvLeaseOption { Endpoints = nodes, LeaseOperationTimeout = TimeSpan.FromSeconds(20) };
@@ -28,9 +28,9 @@ internal static class ClusterMember
             .WithRemoting(Loopback, port)
             .WithClustering(new() { SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease } })
             .WithRecoverKvLease(lease)
-            .WithAkkaManagement(Loopback, port + 1, Loopback, port + 1)
+            .WithAkkaManagement(management, port + 1, Loopback, port + 1)
             .WithClusterBootstrap("shop", requiredContactPoints: 3)
-            .WithRecoverKvDiscovery(nodes, "shop", Loopback, port + 1));
+            .WithRecoverKvDiscovery(nodes, "shop", management, port + 1));
         using var host = builder.Build();
         await host.StartAsync();
         var system = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();

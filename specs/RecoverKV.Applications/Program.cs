@@ -3,7 +3,7 @@ using RecoverKV.Applications;
 
 await (args switch
 {
-    ["member", var contact, var port] => ClusterMember.RunAsync(contact, Number(port)),
+    ["member", var contact, var port, var management] => ClusterMember.RunAsync(contact, Number(port), management),
     ["locks", var contact] => Locks.RunAsync(contact),
     ["site", var contact, var port] => Site.RunAsync(contact, Number(port)),
     ["starved", var hocon, .. var tls] => Starved.RunAsync(hocon, tls),

@@ -23,11 +23,12 @@ public sealed class DiscoverySpec
         using var folder = new TemporaryFolder();
         await using var up = await RunningUp.StartWithSettingsAsync(folder.File("data"));
         await using var client = await RecoverKvClient.ConnectAsync(up.Contact, new() { Deadline = Poll.Limit });
-        using Application first = Start(), second = Start();
+        // Akka.Management's server binds only IPv4, so the IPv6 address is a mapped one.
+        using Application first = Start("::ffff:127.0.0.1"), second = Start("127.0.0.1");
         await Poll.UntilAsync(async () => (await client.RangeAsync(Shop)).Items.Count == 2);
 
         await up.KillSequencerAsync();
-        using var third = Start();
+        using var third = Start("127.0.0.1");
         foreach (var member in new[] { first, second, third }) await member.LineAsync("members 3");
         var formed = first.Lines("members 2").Length;
         await up.KillSequencerAsync();
@@ -39,7 +40,7 @@ public sealed class DiscoverySpec
         await Poll.UntilAsync(async () => (await client.RangeAsync(Shop)).Items.Count == 2);
         Assert.Empty(first.Lines("terminated").Concat(second.Lines("terminated")));
 
-        Application Start() => new("member", up.Contact, $"{Ports.Next(2)}");
+        Application Start(string management) => new("member", up.Contact, $"{Ports.Next(2)}", management);
     }
 
     [Fact]
