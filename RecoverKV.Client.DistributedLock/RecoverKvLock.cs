@@ -10,24 +10,34 @@ internal sealed class RecoverKvLock(IRecoverKvClient client, string name, LockOp
 
     public IDistributedSynchronizationHandle? TryAcquire(
         TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        HandleOf(LockAsync(timeout, cancellationToken));
+        HandleOf(client.LockAsync(name, OptionsFor(timeout), cancellationToken));
 
     public IDistributedSynchronizationHandle Acquire(
         TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         TryAcquire(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken) ?? throw TimedOut(timeout);
 
-    public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
-        TimeSpan timeout = default, CancellationToken cancellationToken = default)
+    // An invalid timeout is thrown by the call and not by its task, as in DistributedLock's own providers.
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
+        TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+        TryLockAsync(OptionsFor(timeout), cancellationToken);
+
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
+        TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
-        var locking = LockAsync(timeout, cancellationToken);
+        return RequireAsync(TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken));
+
+        async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
+            ValueTask<IDistributedSynchronizationHandle?> attempt) =>
+            await attempt.ConfigureAwait(false) ?? throw TimedOut(timeout);
+    }
+
+    private async ValueTask<IDistributedSynchronizationHandle?> TryLockAsync(
+        LockOptions waiting, CancellationToken cancellation)
+    {
+        var locking = client.LockAsync(name, waiting, cancellation);
         await ((Task)locking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return HandleOf(locking);
     }
-
-    public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
-        TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw TimedOut(timeout);
 
     private static Handle? HandleOf(Task<HeldLock> locking)
     {
@@ -41,10 +51,10 @@ internal sealed class RecoverKvLock(IRecoverKvClient client, string name, LockOp
         }
     }
 
-    private Task<HeldLock> LockAsync(TimeSpan timeout, CancellationToken cancellation)
+    private LockOptions OptionsFor(TimeSpan timeout)
     {
         if (timeout != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
-        return client.LockAsync(name, options with { Wait = timeout }, cancellation);
+        return options with { Wait = timeout };
     }
 
     private TimeoutException TimedOut(TimeSpan? timeout) => new($"The lock \"{name}\" was not free after {timeout}.");
