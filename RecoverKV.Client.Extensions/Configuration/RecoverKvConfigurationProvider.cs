@@ -18,11 +18,15 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
 
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource<Exception?> _firstRead = new();
+    private readonly Lock _gate = new();
     private readonly LazyClient _client;
     private readonly ILogger _logger;
     private readonly Key _prefix;
     private readonly TimeSpan? _optionalWait;
     private int _started;
+
+    // The revision of the settings. A read by Load can overtake the watch.
+    private long _revision;
 
     internal RecoverKvConfigurationProvider(RecoverKvConfigurationSource source)
     {
@@ -38,10 +42,15 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         _client = new LazyClient("configuration", source.Connection, loggers);
     }
 
-    /// <summary>Waits for the first read. Later calls do nothing, because the watch keeps the data current.</summary>
+    /// <summary>Starts to follow the keys and waits for the first read. A later call reads them again.</summary>
     public override void Load()
     {
-        if (Interlocked.Exchange(ref _started, 1) != 0) return;
+        if (Interlocked.Exchange(ref _started, 1) != 0)
+        {
+            ReadAgain();
+            return;
+        }
+
         var end = _end.Token;
         _ = Task.Run(() => FollowAsync(end), CancellationToken.None);
         if (_optionalWait is { } wait)
@@ -64,6 +73,23 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     }
 
     public override string ToString() => $"{nameof(RecoverKvConfigurationProvider)} for '{_prefix}'";
+
+    private static SortedDictionary<Key, string> ValuesOf(RangeResult snapshot) =>
+        new(snapshot.Items.ToDictionary(i => i.Key, i => i.Text));
+
+    private void ReadAgain()
+    {
+        if (_end.IsCancellationRequested) return;
+        try
+        {
+            var snapshot = _client.RangeAsync(new() { Range = KeyRange.Prefix(_prefix) }).GetAwaiter().GetResult();
+            Publish(ValuesOf(snapshot), snapshot.Revision);
+        }
+        catch (RecoverKvException e)
+        {
+            ClusterLog.ConfigurationInterrupted(_logger, _prefix, e.Message);
+        }
+    }
 
     private async Task FollowAsync(CancellationToken end)
     {
@@ -89,10 +115,12 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
 
     private async Task ReadAndWatchAsync(CancellationToken end)
     {
+        // The nodes may now belong to another cluster, with lower revisions.
+        lock (_gate) _revision = 0;
         var range = KeyRange.Prefix(_prefix);
         var snapshot = await _client.RangeAsync(new() { Range = range }, cancellationToken: end).ConfigureAwait(false);
-        var values = new SortedDictionary<Key, string>(snapshot.Items.ToDictionary(i => i.Key, i => i.Text));
-        Publish(values);
+        var values = ValuesOf(snapshot);
+        Publish(values, snapshot.Revision);
         _firstRead.TrySetResult(null);
         var changes = _client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
         await foreach (var change in changes.ConfigureAwait(false))
@@ -100,11 +128,11 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             if (change.Text is { } text) values[change.Key] = text;
             else values.Remove(change.Key);
             // The keys of one transaction change together.
-            if (change.IsLast) Publish(values);
+            if (change.IsLast) Publish(values, change.Revision);
         }
     }
 
-    private void Publish(SortedDictionary<Key, string> values)
+    private void Publish(SortedDictionary<Key, string> values, long revision)
     {
         // Settings ignore case and keys do not. Of two keys for one setting, the later in byte order wins.
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
@@ -114,8 +142,14 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
                 data[Encoding.UTF8.GetString(key.Bytes.Span[_prefix.Length..]).Replace('/', ':')] = value;
         }
 
-        if (data.Count == Data.Count && data.All(Data.Contains)) return;
-        Data = data;
+        lock (_gate)
+        {
+            if (revision < _revision) return;
+            _revision = revision;
+            if (data.Count == Data.Count && data.All(Data.Contains)) return;
+            Data = data;
+        }
+
         try
         {
             OnReload();

@@ -85,6 +85,7 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
 
         await only.CrashAsync();
         await _log.ExpectAsync("Warning ConnectionLost");
+        ((IConfigurationRoot)configuration).Reload();
         Assert.Equal("1", configuration["k"]);
         await cluster.StartAsync(only);
         await client.PutAsync("c/k", "2");
