@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Bench;
@@ -19,7 +18,7 @@ internal static class BenchCommand
         var command = new Command("simple", "Measure puts, then gets, from one caller");
         var count = BenchOptions.Count("--count", 2_000, "The number of puts, and of gets.", min: 4);
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
-        AddAll(command, [count, .. kill.All, keySize, valueSize]);
+        command.With([count, .. kill.All, keySize, valueSize]);
         var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
@@ -45,7 +44,7 @@ internal static class BenchCommand
         var processes = Arguments.Number(
             "--processes", 1, 1, 256, "The number of client processes to spread the callers over.");
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
-        AddAll(command, [callers, count, processes, .. kill.All, keySize, valueSize]);
+        command.With([callers, count, processes, .. kill.All, keySize, valueSize]);
         var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
@@ -87,27 +86,11 @@ internal static class BenchCommand
         distribution.AcceptOnlyFromAmong("zipf", "uniform");
         var theta = Arguments.Real("--theta", 0.99, 0.01, 0.999, "SKEW", "The skew of the zipf distribution.");
         var duration = Arguments.Seconds("--duration", 10, "How long to measure.");
-        var rate = new Option<double?>("--rate")
-        {
-            Description =
-                "Start this many operations per second, whether or not the cluster keeps up (open loop). Latency is "
-                + "measured from the scheduled start. Default: closed loop, in which each caller waits for its "
-                + "response.",
-            HelpName = "OPERATIONS",
-            CustomParser = result =>
-            {
-                if (result.Tokens is [var token]
-                    && double.TryParse(token.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                    && number is > 0 and <= 10_000_000)
-                    return number;
-                result.AddError(
-                    "--rate: expected a number above 0 and at most 10000000, got "
-                    + $"\"{(result.Tokens is [var wrong] ? wrong.Value : "")}\"");
-                return null;
-            },
-        };
+        var rate = Arguments.Rate(
+            "Start this many operations per second, whether or not the cluster keeps up (open loop). Latency is "
+            + "measured from the scheduled start. Default: closed loop, in which each caller waits for its response.");
         var (keySize, valueSize) = (BenchOptions.KeySize(), BenchOptions.ValueSize());
-        AddAll(command, callers, reads, keys, distribution, theta, duration, rate, keySize, valueSize);
+        command.With(callers, reads, keys, distribution, theta, duration, rate, keySize, valueSize);
         var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
@@ -123,7 +106,7 @@ internal static class BenchCommand
                 KeySize = parsed.GetValue(keySize),
                 ValueSize = parsed.GetValue(valueSize),
                 Seconds = parsed.GetValue(duration),
-                Rate = parsed.GetValue(rate),
+                Rate = parsed.GetValue(rate) is > 0 and var given ? given : null,
             }.RunAsync);
         });
         return command;
@@ -134,7 +117,7 @@ internal static class BenchCommand
         var command = new Command("counter", "Measure concurrent increments of a single key");
         var callers = BenchOptions.Callers("The number of concurrent callers.");
         var count = BenchOptions.Count("--count", 300_000, "The number of increments.");
-        AddAll(command, callers, count);
+        command.With(callers, count);
         var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
             BenchSession.RunAsync("counter", terminal, options.Read(parsed), new CounterBench
@@ -157,7 +140,7 @@ internal static class BenchCommand
         var rate = Arguments.Number("--rate", 20_000, 1, 1_000_000, "Puts per second (open loop).");
         var duration = Arguments.Seconds("--duration", 10, "How long to measure.");
         var valueSize = BenchOptions.ValueSize();
-        AddAll(command, watches, idle, callers, rate, duration, valueSize);
+        command.With(watches, idle, callers, rate, duration, valueSize);
         var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) => BenchSession.RunAsync("watch", terminal, options.Read(parsed), new WatchBench
         {
@@ -180,7 +163,7 @@ internal static class BenchCommand
         var more = BenchOptions.Count("--more", 20_000, "The number of writes while the node is down.", min: 0);
         var all = new Option<bool>("--all") { Description = "Kill and restart all nodes instead of one." };
         var (keySize, valueSize) = (BenchOptions.KeySize(), BenchOptions.ValueSize());
-        AddAll(command, callers, count, more, all, keySize, valueSize);
+        command.With(callers, count, more, all, keySize, valueSize);
         var options = new BenchOptions(command, terminal, warmsUp: false);
         command.SetAction((parsed, _) =>
         {
@@ -198,10 +181,5 @@ internal static class BenchCommand
             }.RunAsync);
         });
         return command;
-    }
-
-    private static void AddAll(Command command, params IEnumerable<Option> options)
-    {
-        foreach (var option in options) command.Add(option);
     }
 }

@@ -62,12 +62,10 @@ internal sealed class BenchOptions
         HelpName = "full|os",
     };
 
-    private readonly Option<string> _data = Arguments.NeverEmpty(new Option<string>("--data")
-    {
-        Description = "Where to create the temporary cluster's data directory, which is deleted afterwards. Default: "
-            + "the system's temporary directory.",
-        HelpName = "DIR",
-    });
+    private readonly Option<string?> _data = Arguments.Text(
+        "--data", "DIR",
+        "Where to create the temporary cluster's data directory, which is deleted afterwards. Default: "
+        + "the system's temporary directory.");
 
     private readonly Option<string[]> _settings = SettingsOption.Create();
 
@@ -81,12 +79,9 @@ internal sealed class BenchOptions
         Arity = ArgumentArity.ZeroOrOne,
     });
 
-    private readonly Option<string> _html = Arguments.NeverEmpty(new Option<string>("--html")
-    {
-        Description = "Write the report as a self-contained HTML page with charts. With -, print it instead of the "
-            + "table.",
-        HelpName = DashArguments.FileOrStream,
-    });
+    private readonly Option<string?> _html = Arguments.Text(
+        "--html", DashArguments.FileOrStream,
+        "Write the report as a self-contained HTML page with charts. With -, print it instead of the table.");
 
     private readonly Option<bool> _withTls = new("--tls")
     {
@@ -102,15 +97,9 @@ internal sealed class BenchOptions
     {
         _warmsUp = warmsUp;
         _durability.AcceptOnlyFromAmong("full", "os");
-        command.Add(_contact);
-        command.Add(_timeout);
+        command.With(_contact, _timeout);
         if (warmsUp) command.Add(_warmUp);
-        command.Add(_durability);
-        command.Add(_data);
-        command.Add(_withTls);
-        command.Add(_settings);
-        command.Add(_json);
-        command.Add(_html);
+        command.With(_durability, _data, _withTls, _settings, _json, _html);
         SpaceOption.AddTo(command);
         _tls = new TlsArguments(command);
         _user = new UserArguments(command, terminal);

@@ -60,9 +60,7 @@ internal sealed class CommandContext
 
         var seconds = Arguments.Seconds(
             "--timeout", timeout, "The time limit for each request.");
-        command.Add(Contact);
-        command.Add(seconds);
-        command.Add(Zone);
+        command.With(Contact, seconds, Zone);
         SpaceOption.AddTo(command);
         var tls = new TlsArguments(command);
         var user = new UserArguments(command, Terminal);
@@ -96,8 +94,7 @@ internal sealed class CommandContext
         var command = NewCommand(name, description, read);
         if (command.Options.FirstOrDefault(option => option.Name == SpaceOption.Name) is { } space)
             command.Options.Remove(space);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(JsonOutput.NewOption());
     }
 
     private async Task<RecoverKvClient> ConnectAsync(

@@ -11,15 +11,15 @@ internal sealed class InitArchive
     /// <summary>The names of its secrets, in the cluster's directory, in each bundle and on each machine.</summary>
     public const string Keys = "archive.keys", Credentials = "archive.credentials";
 
-    private readonly Option<string?> _url = ArchiveOptions.Text(
+    private readonly Option<string?> _url = Arguments.Text(
         "--archive", "URL", "Back up continuously to s3://BUCKET/PREFIX or a shared directory, with a new key.");
 
     private readonly Option<string?> _endpoint =
-        ArchiveOptions.Text("--s3-endpoint", "URL", "The URL of the archive's S3-compatible store. Default: AWS.");
+        Arguments.Text("--s3-endpoint", "URL", "The URL of the archive's S3-compatible store. Default: AWS.");
 
-    private readonly Option<string?> _region = ArchiveOptions.Text("--s3-region", "NAME", "The bucket's region.");
+    private readonly Option<string?> _region = Arguments.Text("--s3-region", "NAME", "The bucket's region.");
 
-    private readonly Option<string?> _credentials = ArchiveOptions.Text(
+    private readonly Option<string?> _credentials = Arguments.Text(
         "--s3-credentials-file", "FILE", "A file in the format of ~/.aws/credentials. Each bundle gets a copy.");
 
     public Option<string?>[] All => [_url, _endpoint, _region, _credentials];

@@ -24,8 +24,7 @@ internal sealed class EtcdOptions
 
     public EtcdOptions(Command command, Terminal terminal)
     {
-        command.Add(_endpoint);
-        command.Add(_timeout);
+        command.With(_endpoint, _timeout);
         _tls = new TlsArguments(command, "etcd");
         _user = new UserArguments(command, terminal, PasswordVariable);
     }

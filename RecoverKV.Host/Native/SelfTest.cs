@@ -23,7 +23,7 @@ internal sealed class SelfTest(RecoverKvServer server)
     {
         var options = new NodeOptions();
         var command = new Command("self-test", "Run a node that takes test commands (internal)") { Hidden = true };
-        foreach (var option in options.All) command.Add(option);
+        command.With(options.All);
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = options.Load(parsed, terminal.Input);

@@ -61,8 +61,7 @@ internal sealed class TransactionRequests
         var countOnly = Arguments.Flag("--count-only", "");
         var sortBy = OneOf("--sort-by", "KEY", "VERSION", "CREATE", "MODIFY", "VALUE");
         var order = OneOf("--order", "ASCEND", "DESCEND");
-        foreach (var option in new Option[] { limit, revision, keysOnly, countOnly, sortBy, order })
-            command.Add(option);
+        command.With(limit, revision, keysOnly, countOnly, sortBy, order);
         Add(command, parsed => Operation.Read(new()
         {
             Range = range.Read(parsed),
@@ -120,10 +119,7 @@ internal sealed class TransactionRequests
         public RequestRange(Command command, ByteForm form)
         {
             _form = form;
-            command.Add(_key);
-            command.Add(_end);
-            command.Add(_prefix);
-            command.Add(_fromKey);
+            command.With(_key, _end, _prefix, _fromKey);
         }
 
         public KeyRange Read(ParseResult parsed)

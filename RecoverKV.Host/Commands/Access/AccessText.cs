@@ -8,25 +8,10 @@ namespace RecoverKV.Host.Commands;
 internal static class AccessText
 {
     /// <summary>The name of a user.</summary>
-    public static Argument<string> User() =>
-        Arguments.NeverEmpty(new Argument<string>("USER") { Description = "The name of the user." });
+    public static Argument<string> User() => Arguments.Text("USER", "The name of the user.");
 
     /// <summary>The name of a role.</summary>
-    public static Argument<string> Role() =>
-        Arguments.NeverEmpty(new Argument<string>("ROLE") { Description = "The name of the role." });
-
-    /// <summary>Groups subcommands, each of which takes <c>--json</c>.</summary>
-    public static Command Group(string name, string description, params Command[] commands)
-    {
-        var group = new Command(name, description);
-        foreach (var command in commands)
-        {
-            command.Add(JsonOutput.NewOption());
-            group.Add(command);
-        }
-
-        return group;
-    }
+    public static Argument<string> Role() => Arguments.Text("ROLE", "The name of the role.");
 
     /// <summary>Prints a result as one line or as an object, and returns the exit code of success.</summary>
     public static int Print(Terminal terminal, ParseResult parsed, string text, Action<Utf8JsonWriter> fields)

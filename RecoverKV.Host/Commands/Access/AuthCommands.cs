@@ -10,7 +10,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>auth enable|disable|status|reset-root</c></summary>
 internal static class AuthCommands
 {
-    public static Command Create(CommandContext context) => Group(
+    public static Command Create(CommandContext context) => JsonOutput.Group(
         "auth", "Enable or disable authentication, or reset root's password",
         Enable(context), Disable(context), Status(context), ResetRoot(context));
 
@@ -33,8 +33,7 @@ internal static class AuthCommands
 
                 return PrintState(context.Terminal, parsed, isEnabled: true);
             });
-        command.Add(force);
-        return command;
+        return command.With(force);
     }
 
     private static Command Disable(CommandContext context) => context.NewCommand(

@@ -9,12 +9,10 @@ internal sealed class NewPasswordArguments
     /// <summary>Where such a password can come from, for error messages.</summary>
     public const string Advice = $"type it at the prompt, or use --new-password-file or ${PasswordInput.NewVariable}";
 
-    private readonly Option<string> _file = Arguments.NeverEmpty(new Option<string>("--new-password-file")
-    {
-        Description = "Read the new password from the first line of this file. Default: "
-            + $"${PasswordInput.NewVariable}, or else a prompt, or standard input if that is not a terminal.",
-        HelpName = "FILE|-",
-    });
+    private readonly Option<string?> _file = Arguments.Text(
+        "--new-password-file", "FILE|-",
+        "Read the new password from the first line of this file. Default: "
+        + $"${PasswordInput.NewVariable}, or else a prompt, or standard input if that is not a terminal.");
 
     private readonly Option<bool> _interactive = new("--interactive")
     {
@@ -24,8 +22,7 @@ internal sealed class NewPasswordArguments
     /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
-        command.Add(_file);
-        command.Add(_interactive);
+        command.With(_file, _interactive);
         // The parser's own message would repeat a surplus argument, which is probably the password.
         var surplus = new Argument<string[]>("SURPLUS") { Hidden = true };
         command.Add(surplus);

@@ -27,9 +27,7 @@ internal sealed class PermissionRangeArguments
     /// <summary>Adds them to a command.</summary>
     public PermissionRangeArguments(Command command)
     {
-        command.Add(_key);
-        command.Add(_end);
-        foreach (var option in (Option[])[_prefix, _fromKey, _all]) command.Add(option);
+        command.With(_key, _end, _prefix, _fromKey, _all);
         _form = new ByteFormOptions(command, "KEY and END");
     }
 

@@ -8,7 +8,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>role add|delete|get|list|grant-permission|revoke-permission</c></summary>
 internal static class RoleCommands
 {
-    public static Command Create(CommandContext context) => Group(
+    public static Command Create(CommandContext context) => JsonOutput.Group(
         "role", "Manage roles and their permissions on keys",
         Add(context), Delete(context), Get(context), List(context), Grant(context), Revoke(context));
 
@@ -38,8 +38,7 @@ internal static class RoleCommands
             await client.AddRoleAsync(role, cancellation);
             return Print(context.Terminal, parsed, $"Role {role} created", json => json.WriteString("role", role));
         });
-        command.Add(name);
-        return command;
+        return command.With(name);
     }
 
     private static Command Delete(CommandContext context)
@@ -52,8 +51,7 @@ internal static class RoleCommands
                 await client.DeleteRoleAsync(role, cancellation);
                 return Print(context.Terminal, parsed, $"Role {role} deleted", json => json.WriteString("role", role));
             });
-        command.Add(name);
-        return command;
+        return command.With(name);
     }
 
     private static Command Get(CommandContext context)
@@ -100,8 +98,7 @@ internal static class RoleCommands
                 });
             };
         });
-        command.Add(name);
-        command.Add(type);
+        command.With(name, type);
         keys = new PermissionRangeArguments(command);
         return command;
     }

@@ -8,7 +8,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>user add|delete|get|list|passwd|grant-role|revoke-role</c></summary>
 internal static class UserCommands
 {
-    public static Command Create(CommandContext context) => Group(
+    public static Command Create(CommandContext context) => JsonOutput.Group(
         "user", "Manage users, their passwords and their roles",
         Add(context), Delete(context), Get(context), List(context), ChangePassword(context),
         ChangeRole(context, grants: true), ChangeRole(context, grants: false));
@@ -42,9 +42,7 @@ internal static class UserCommands
                 return Print(context.Terminal, parsed, $"User {user} created", json => json.WriteString("user", user));
             };
         });
-        command.Add(name);
-        command.Add(noPassword);
-        command.Add(role);
+        command.With(name, noPassword, role);
         newPassword.AddTo(command);
         return command;
     }
@@ -58,8 +56,7 @@ internal static class UserCommands
             await client.DeleteUserAsync(user, cancellation);
             return Print(context.Terminal, parsed, $"User {user} deleted", json => json.WriteString("user", user));
         });
-        command.Add(name);
-        return command;
+        return command.With(name);
     }
 
     private static Command Get(CommandContext context)
@@ -87,9 +84,7 @@ internal static class UserCommands
             });
             return ExitCode.Done;
         });
-        command.Add(name);
-        command.Add(detail);
-        return command;
+        return command.With(name, detail);
     }
 
     private static Command List(CommandContext context) => context.NewCommand(
@@ -135,8 +130,6 @@ internal static class UserCommands
                     json.WriteString("role", role);
                 });
             });
-        command.Add(userName);
-        command.Add(roleName);
-        return command;
+        return command.With(userName, roleName);
     }
 }

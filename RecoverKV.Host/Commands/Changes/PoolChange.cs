@@ -28,7 +28,7 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
         var action => action.ToString().ToLowerInvariant(),
     };
 
-    public static Option<string?> ClusterOption() => ArchiveOptions.Text(
+    public static Option<string?> ClusterOption() => Arguments.Text(
         "--cluster", "ID", "The ID of the store, or its first characters, if the name has several.");
 
     /// <summary>Changes nothing.</summary>

@@ -12,10 +12,7 @@ internal static class CertsCommand
 
     public static Command Create(Terminal terminal)
     {
-        var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
-        {
-            Description = "The output directory.",
-        });
+        var folder = Arguments.Text("DIR", "The output directory.");
         var nodes = new Option<string[]>("--node")
         {
             Description = "Create a node certificate for this node ID and host name or IP address. Repeat the option "

@@ -42,8 +42,6 @@ internal static class CheckpointCommand
 
                 return code;
             });
-        command.Add(node);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(node, JsonOutput.NewOption());
     }
 }

@@ -43,12 +43,10 @@ internal sealed class InitCommand
         HelpName = "[NAME=]ZONE",
     };
 
-    private readonly Option<string> _administrator = Arguments.NeverEmpty(new Option<string>("--admin")
-    {
-        Description = $"The user name of a new cluster's administrator. Default: {ClusterDirectory.Admin}, or root "
-            + "with --from-etcd.",
-        HelpName = "NAME",
-    });
+    private readonly Option<string?> _administrator = Arguments.Text(
+        "--admin", "NAME",
+        $"The user name of a new cluster's administrator. Default: {ClusterDirectory.Admin}, or root with "
+        + "--from-etcd.");
 
     private readonly Option<bool> _makeDefault = Arguments.Flag(
         "--make-default", "Make the administrator's profile this user's default, so that commands need no options.");
@@ -69,7 +67,7 @@ internal sealed class InitCommand
             init._directory, init._nodes, init._fromEtcd, init._spare, init._observer, init._zones,
             init._administrator, init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
         };
-        foreach (var option in init._archive.All) command.Add(option);
+        command.With(init._archive.All);
         command.SetAction(init.Run);
         return command;
     }

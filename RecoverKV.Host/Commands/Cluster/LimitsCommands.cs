@@ -7,15 +7,9 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>limits show|raise</c></summary>
 internal static class LimitsCommands
 {
-    public static Command Create(CommandContext context)
-    {
-        var limits = new Command("limits", "Show or raise the size limits of keys and values")
-        {
-            Show(context), Raise(context),
-        };
-        foreach (var command in limits.Subcommands) command.Add(JsonOutput.NewOption());
-        return limits;
-    }
+    public static Command Create(CommandContext context) => JsonOutput.Group(
+        "limits", "Show or raise the size limits of keys and values",
+        Show(context), Raise(context));
 
     private static Command Show(CommandContext context) => context.NewCommand(
         "show", "Show the largest key and value that the cluster accepts",
@@ -36,9 +30,7 @@ internal static class LimitsCommands
                 context.Terminal, parsed,
                 (await client.RaiseLimitsAsync(Given(key), Given(value), null, cancellation)).Limits);
         });
-        command.Add(key);
-        command.Add(value);
-        return command;
+        return command.With(key, value);
     }
 
     private static int Print(Terminal terminal, ParseResult parsed, ClusterLimits limits)

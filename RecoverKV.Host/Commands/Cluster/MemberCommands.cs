@@ -9,15 +9,9 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>member list|add|promote|remove|replace|update</c></summary>
 internal static class MemberCommands
 {
-    public static Command Create(CommandContext context)
-    {
-        var member = new Command("member", "List, add, remove and replace the nodes of a running cluster")
-        {
-            List(context), Add(context), Promote(context), Remove(context), Replace(context), Update(context),
-        };
-        foreach (var command in member.Subcommands) command.Add(JsonOutput.NewOption());
-        return member;
-    }
+    public static Command Create(CommandContext context) => JsonOutput.Group(
+        "member", "List, add, remove and replace the nodes of a running cluster",
+        List(context), Add(context), Promote(context), Remove(context), Replace(context), Update(context));
 
     private static Command List(CommandContext context)
     {
@@ -45,14 +39,12 @@ internal static class MemberCommands
 
                 return ExitCode.Done;
             });
-        command.Add(stale);
-        command.Add(format);
-        return command;
+        return command.With(stale, format);
     }
 
     private static Command Add(CommandContext context)
     {
-        var (name, address, wait) = (Text("NAME", "The ID of the new node."), NewAddress(), Wait());
+        var (name, address, wait) = (Arguments.Text("NAME", "The ID of the new node."), NewAddress(), Wait());
         var observer = Arguments.Flag("--observer", "Add an observer, which serves clients but never votes.");
         var command = context.NewCommand("add", "Add a node, which becomes a member when it has caught up",
             async (parsed, client, cancellation) =>
@@ -66,16 +58,12 @@ internal static class MemberCommands
                     parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node) : null, cancellation);
                 return ExitCode.Done;
             });
-        command.Add(name);
-        command.Add(address);
-        command.Add(observer);
-        command.Add(wait);
-        return command;
+        return command.With(name, address, observer, wait);
     }
 
     private static Command Promote(CommandContext context)
     {
-        var (name, wait) = (Text("NAME", "The ID of the observer."), Wait());
+        var (name, wait) = (Arguments.Text("NAME", "The ID of the observer."), Wait());
         var command = context.NewCommand("promote", "Make an observer a member",
             async (parsed, client, cancellation) =>
             {
@@ -91,15 +79,13 @@ internal static class MemberCommands
                 JsonOutput.Print(context.Terminal, parsed, text, json => json.WriteMember(member));
                 return ExitCode.Done;
             });
-        command.Add(name);
-        command.Add(wait);
-        return command;
+        return command.With(name, wait);
     }
 
     private static Command Replace(CommandContext context)
     {
-        var (old, name) = (Text("OLD", "The ID of the member to replace."), Text("NEW", "The ID of the new node."));
-        var (address, wait) = (NewAddress(), Wait());
+        var old = Arguments.Text("OLD", "The ID of the member to replace.");
+        var (name, address, wait) = (Arguments.Text("NEW", "The ID of the new node."), NewAddress(), Wait());
         var command = context.NewCommand("replace", "Add a node that takes a member's place when it has caught up",
             async (parsed, client, cancellation) =>
             {
@@ -116,16 +102,12 @@ internal static class MemberCommands
                 if (parsed.GetValue(wait)) await leaving.ClearAsync(onlyIfNeeded: false, cancellation);
                 return ExitCode.Done;
             });
-        command.Add(old);
-        command.Add(name);
-        command.Add(address);
-        command.Add(wait);
-        return command;
+        return command.With(old, name, address, wait);
     }
 
     private static Command Remove(CommandContext context)
     {
-        var name = Text("NAME", "The ID of the member, learner or observer.");
+        var name = Arguments.Text("NAME", "The ID of the member, learner or observer.");
         var command = context.NewCommand("remove", "Remove a node from the cluster",
             async (parsed, client, cancellation) =>
             {
@@ -146,13 +128,13 @@ internal static class MemberCommands
                 });
                 return ExitCode.Done;
             });
-        command.Add(name);
-        return command;
+        return command.With(name);
     }
 
     private static Command Update(CommandContext context)
     {
-        var (name, address) = (Text("NAME", "The ID of the node."), Text("HOST:PORT", "Its new address."));
+        var name = Arguments.Text("NAME", "The ID of the node.");
+        var address = Arguments.Text("HOST:PORT", "Its new address.");
         var command = context.NewCommand("update", "Change the address of a node",
             async (parsed, client, cancellation) =>
             {
@@ -164,9 +146,7 @@ internal static class MemberCommands
                     json => json.WriteMember(member));
                 return ExitCode.Done;
             });
-        command.Add(name);
-        command.Add(address);
-        return command;
+        return command.With(name, address);
     }
 
     // A person needs the start command before the wait, and a script needs the final state after it.
@@ -186,11 +166,8 @@ internal static class MemberCommands
             });
     }
 
-    private static Argument<string> Text(string name, string description) =>
-        Arguments.NeverEmpty(new Argument<string>(name) { Description = description });
-
     private static Argument<string> NewAddress() =>
-        Text("HOST:PORT", "The address at which the other nodes reach the new node.");
+        Arguments.Text("HOST:PORT", "The address at which the other nodes reach the new node.");
 
     private static Option<bool> Wait() =>
         Arguments.Flag("--wait", "Wait until the node serves in its new role, and show its progress.");

@@ -17,7 +17,7 @@ internal static class NodeCommand
             Hidden = true,
         };
         var command = new Command("node", "Run one node, from a file or to join a cluster");
-        foreach (var option in options.All) command.Add(option);
+        command.With(options.All);
         command.Add(stopWithInput);
         command.SetAction((parsed, _) =>
         {

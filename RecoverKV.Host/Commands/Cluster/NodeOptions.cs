@@ -8,11 +8,11 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The options of <c>node</c> that make up the node's settings.</summary>
 internal sealed class NodeOptions
 {
-    private readonly Option<string> _config =
-        Text("--config", DashArguments.FileOrStream, "The node's configuration file (HOCON), or standard input.");
-    private readonly Option<string> _name = Text("--name", "ID", "The ID of this node.");
-    private readonly Option<string> _address =
-        Text("--address", "HOST:PORT", "The address at which the other nodes reach this node.");
+    private readonly Option<string?> _config = Arguments.Text(
+        "--config", DashArguments.FileOrStream, "The node's configuration file (HOCON), or standard input.");
+    private readonly Option<string?> _name = Arguments.Text("--name", "ID", "The ID of this node.");
+    private readonly Option<string?> _address =
+        Arguments.Text("--address", "HOST:PORT", "The address at which the other nodes reach this node.");
     private readonly Option<string[]> _join = new("--join")
     {
         Description = "A node of the running cluster that this node joins. Can be repeated.",
@@ -26,9 +26,10 @@ internal sealed class NodeOptions
     {
         Description = "Join as an observer, which serves clients but never votes.",
     };
-    private readonly Option<string> _zone = Text("--zone", "NAME", "The failure domain of this node, such as a rack.");
-    private readonly Option<string> _data =
-        Text("--data", "DIR", "The data directory. Without --config, the default is data/ID.");
+    private readonly Option<string?> _zone =
+        Arguments.Text("--zone", "NAME", "The failure domain of this node, such as a rack.");
+    private readonly Option<string?> _data =
+        Arguments.Text("--data", "DIR", "The data directory. Without --config, the default is data/ID.");
     private readonly Option<string[]> _settings = SettingsOption.Create();
 
     public IEnumerable<Option> All => [_config, _name, _address, _join, _spare, _observer, _zone, _data, _settings];
@@ -46,7 +47,7 @@ internal sealed class NodeOptions
         join.ForEach(contact => CheckAddress(_join, contact));
 
         List<string> settings = [.. parsed.GetValue(_settings) ?? []];
-        (string, Option<string>)[] texts = [("node", _name), ("address", _address), ("zone", _zone), ("data", _data)];
+        (string, Option<string?>)[] texts = [("node", _name), ("address", _address), ("zone", _zone), ("data", _data)];
         foreach (var (key, option) in texts)
         {
             if (parsed.GetValue(option) is { } value) settings.Add($"recoverkv.{key}={Quote(value)}");
@@ -62,9 +63,6 @@ internal sealed class NodeOptions
             : throw new UsageException(
                 "node needs either --config FILE, or --name ID and --address HOST:PORT to join a running cluster");
     }
-
-    private static Option<string> Text(string name, string value, string description) =>
-        Arguments.NeverEmpty(new Option<string>(name) { Description = description, HelpName = value });
 
     private static void CheckAddress(Option option, string text)
     {

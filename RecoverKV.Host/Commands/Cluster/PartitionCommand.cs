@@ -30,11 +30,7 @@ internal static class PartitionCommand
                     context.Terminal, parsed, null, json => json.WriteString("node", parsed.GetValue(node)));
                 return ExitCode.Done;
             });
-        command.Add(node);
-        command.Add(reachable);
-        command.Add(healOnly);
-        command.Add(off);
-        command.Add(JsonOutput.NewOption());
+        command.With(node, reachable, healOnly, off, JsonOutput.NewOption());
         command.Validators.Add(result =>
         {
             if (result.GetResult(off) is not null && result.GetResult(reachable) is not null)

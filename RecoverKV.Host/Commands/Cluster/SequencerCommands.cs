@@ -22,8 +22,6 @@ internal static class SequencerCommands
                     json => json.WriteString("sequencer", name));
                 return ExitCode.Done;
             });
-        command.Add(node);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(node, JsonOutput.NewOption());
     }
 }

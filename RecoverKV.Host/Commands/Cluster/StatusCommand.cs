@@ -53,9 +53,7 @@ internal static class StatusCommand
                     context.Terminal.Error.WriteLine($"{Failures.Prefix}{reason}");
                 return reason is null ? ExitCode.Done : ExitCode.Negative;
             });
-        command.Add(node);
-        command.Add(json);
-        return command;
+        return command.With(node, json);
     }
 
     private static async Task<StatusOverview> AskAsync(RecoverKvClient client, CancellationToken cancellation)

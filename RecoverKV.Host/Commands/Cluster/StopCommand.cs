@@ -20,9 +20,6 @@ internal static class StopCommand
                     context.Terminal, parsed, null, json => json.WriteString("node", parsed.GetValue(node)));
                 return ExitCode.Done;
             });
-        command.Add(node);
-        command.Add(unclean);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(node, unclean, JsonOutput.NewOption());
     }
 }

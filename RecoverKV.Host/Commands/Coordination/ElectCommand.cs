@@ -48,10 +48,7 @@ internal static class ElectCommand
                         return new Held(held.Token, held.Key, held, held.Lost);
                     });
             });
-        command.Add(name);
-        command.Add(value);
-        command.Add(observe);
-        command.Add(JsonOutput.NewOption());
+        command.With(name, value, observe, JsonOutput.NewOption());
         runner = new LockRunner(context, command);
         return command;
     }

@@ -12,15 +12,9 @@ internal static class LeaseCommands
     private static readonly TimeSpan Again = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxPause = TimeSpan.FromHours(1);
 
-    public static Command Create(CommandContext context)
-    {
-        var lease = new Command("lease", "Manage leases, which delete their keys when they expire")
-        {
-            Grant(context), Revoke(context), KeepAlive(context), List(context), Show(context),
-        };
-        foreach (var command in lease.Subcommands) command.Add(JsonOutput.NewOption());
-        return lease;
-    }
+    public static Command Create(CommandContext context) => JsonOutput.Group(
+        "lease", "Manage leases, which delete their keys when they expire",
+        Grant(context), Revoke(context), KeepAlive(context), List(context), Show(context));
 
     private static Command Grant(CommandContext context)
     {
@@ -40,9 +34,7 @@ internal static class LeaseCommands
                 });
                 return ExitCode.Done;
             });
-        command.Add(timeToLive);
-        command.Add(id);
-        return command;
+        return command.With(timeToLive, id);
     }
 
     private static Command Revoke(CommandContext context)
@@ -73,9 +65,7 @@ internal static class LeaseCommands
                     return (state?.Keys.Count ?? 0, $"{more}with the lease {parsed.GetValue(id)}");
                 }
             });
-        command.Add(id);
-        command.Add(ChangeSummary.NewOption());
-        return command;
+        return command.With(id, ChangeSummary.NewOption());
     }
 
     private static Command KeepAlive(CommandContext context)
@@ -105,9 +95,7 @@ internal static class LeaseCommands
                     return ExitCode.Done;
                 }
             });
-        command.Add(id);
-        command.Add(once);
-        return command;
+        return command.With(id, once);
     }
 
     private static Command List(CommandContext context) => context.NewCommand(
@@ -134,8 +122,7 @@ internal static class LeaseCommands
                         "recoverkv: the list is incomplete: the lease has more keys than fit in one response");
                 return ExitCode.Done;
             });
-        command.Add(id);
-        command.Add(keys);
+        command.With(id, keys);
         bytes = new ByteFormOptions(command, "the printed keys");
         return command;
     }

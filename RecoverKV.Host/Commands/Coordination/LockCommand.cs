@@ -25,8 +25,7 @@ internal static class LockCommand
                 return new Held(held.Token, held.Key, held, held.Lost);
             });
         });
-        command.Add(name);
-        command.Add(JsonOutput.NewOption());
+        command.With(name, JsonOutput.NewOption());
         runner = new LockRunner(context, command);
         return command;
     }

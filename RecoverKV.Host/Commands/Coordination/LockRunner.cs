@@ -31,8 +31,7 @@ internal sealed class LockRunner
     public LockRunner(CommandContext context, Command command)
     {
         _context = context;
-        command.Add(_timeToLive);
-        command.Add(_wait);
+        command.With(_timeToLive, _wait);
         _program = new ProgramArguments(
             command,
             "The program to run, with its arguments. Its environment contains RECOVERKV_TOKEN (the fencing token) and "

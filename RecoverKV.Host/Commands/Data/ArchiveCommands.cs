@@ -16,8 +16,7 @@ internal static class ArchiveCommands
         List(terminal), Verify(terminal), Keygen(terminal), ArchivePurgeCommand.Create(terminal, Url()),
     };
 
-    private static Argument<string> Url() => Arguments.NeverEmpty(
-        new Argument<string>("URL") { Description = "The archive: s3://BUCKET/PREFIX or a directory." });
+    private static Argument<string> Url() => Arguments.Text("URL", "The archive: s3://BUCKET/PREFIX or a directory.");
 
     private static Command List(Terminal terminal)
     {
@@ -100,8 +99,7 @@ internal static class ArchiveCommands
 
     private static Command Keygen(Terminal terminal)
     {
-        var file = Arguments.NeverEmpty(
-            new Argument<string>("FILE") { Description = "The key file to create, or - for standard output." });
+        var file = Arguments.Text("FILE", "The key file to create, or - for standard output.");
         var rotate = Arguments.Flag("--rotate", "Put a new key before the keys of an existing file.");
         var command = new Command("keygen", "Create or rotate an archive's encryption key")
         {

@@ -13,22 +13,22 @@ internal sealed class ArchiveOptions
     public const string KeyVariable = "RECOVERKV_ARCHIVE_KEY_FILE";
 
     private readonly Option<string?> _keyFile =
-        Text("--key-file", "FILE", $"The archive's key file. Default: ${KeyVariable}.");
+        Arguments.Text("--key-file", "FILE", $"The archive's key file. Default: ${KeyVariable}.");
 
-    private readonly Option<string?> _cluster =
-        Text("--cluster", "ID", "The ID of the cluster, or its first characters, if the archive has several.");
+    private readonly Option<string?> _cluster = Arguments.Text(
+        "--cluster", "ID", "The ID of the cluster, or its first characters, if the archive has several.");
 
-    private readonly Option<string?> _endpoint = Text(
+    private readonly Option<string?> _endpoint = Arguments.Text(
         "--s3-endpoint", "URL",
         "The URL of an S3-compatible store. Default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or else AWS.");
 
-    private readonly Option<string?> _region =
-        Text("--s3-region", "NAME", "The bucket's region. Default: $AWS_REGION, $AWS_DEFAULT_REGION, or else us-east-1.");
+    private readonly Option<string?> _region = Arguments.Text(
+        "--s3-region", "NAME", "The bucket's region. Default: $AWS_REGION, $AWS_DEFAULT_REGION, or else us-east-1.");
 
-    private readonly Option<string?> _credentials = Text(
+    private readonly Option<string?> _credentials = Arguments.Text(
         "--s3-credentials-file", "FILE", "A file in the format of ~/.aws/credentials. Default: the environment.");
 
-    private readonly Option<string?> _pathStyle = Text(
+    private readonly Option<string?> _pathStyle = Arguments.Text(
         "--s3-path-style", "on|off", "Whether the bucket is named in the path. Default: on if there is an endpoint.");
 
     private readonly Option<bool> _metadata = Arguments.Flag(
@@ -37,15 +37,11 @@ internal sealed class ArchiveOptions
     public ArchiveOptions(Command command)
     {
         _pathStyle.AcceptOnlyFromAmong("on", "off");
-        foreach (var option in All) command.Add(option);
+        command.With(All);
         SpaceOption.AddTo(command);
     }
 
     public Option[] All => [_keyFile, _cluster, _endpoint, _region, _credentials, _pathStyle, _metadata];
-
-    /// <summary>An option that takes any text but an empty one.</summary>
-    public static Option<string?> Text(string name, string value, string description) =>
-        Arguments.NeverEmpty(new Option<string?>(name) { Description = description, HelpName = value });
 
     public bool NamesCluster(ParseResult parsed) => parsed.GetValue(_cluster) is not null;
 

@@ -10,19 +10,19 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The options that select a point of an archive, for <c>restore</c> and <c>dump</c>.</summary>
 internal sealed class ArchivePoint
 {
-    private readonly Option<string?> _time = ArchiveOptions.Text(
+    private readonly Option<string?> _time = Arguments.Text(
         "--time", "TIME",
         "Read the archive as of this time, such as 2026-03-01T14:30:00Z, or this long ago, such as 10m. Default: the "
         + "latest point.");
 
     private readonly Option<string?> _revision =
-        ArchiveOptions.Text("--revision", "N", "Read the archive as of this revision.");
+        Arguments.Text("--revision", "N", "Read the archive as of this revision.");
 
-    private readonly Option<string?> _uid = ArchiveOptions.Text("--uid", "N", "Read the archive as of this uid.");
+    private readonly Option<string?> _uid = Arguments.Text("--uid", "N", "Read the archive as of this uid.");
 
     public ArchivePoint(Command command)
     {
-        foreach (var option in (Option[])[_time, _revision, _uid]) command.Add(option);
+        command.With(_time, _revision, _uid);
         Archive = new ArchiveOptions(command);
     }
 

@@ -24,7 +24,7 @@ internal static class BackupCommands
 
     public static Command CreateBackup(CommandContext context)
     {
-        var file = FileArgument("The backup file to create, which must not exist, or - for standard output.");
+        var file = Arguments.Text("FILE", "The backup file to create, which must not exist, or - for standard output.");
         var node = new Option<string?>("--node")
         {
             Description =
@@ -50,9 +50,7 @@ internal static class BackupCommands
                 }
             },
             timeout: 30);
-        command.Add(file);
-        command.Add(node);
-        command.Add(JsonOutput.NewOption());
+        command.With(file, node, JsonOutput.NewOption());
         file.Validators.Add(result =>
         {
             if (context.Terminal.OutputIsTerminal
@@ -64,8 +62,8 @@ internal static class BackupCommands
 
     public static Command CreateVerify(Terminal terminal)
     {
-        var file = FileArgument(
-            "The backup file or snapshot of etcd, - for standard input, or a directory from `pool backup`.");
+        var file = Arguments.Text(
+            "FILE", "The backup file or snapshot of etcd, - for standard input, or a directory from `pool backup`.");
         var command = new Command(
             "verify", "Check the integrity of a backup or snapshot") { file, JsonOutput.NewOption() };
         command.SetAction(async (parsed, cancellation) =>
@@ -141,9 +139,6 @@ internal static class BackupCommands
 
     private static bool IsOld(string file) =>
         new FileInfo(file) is { Exists: true } left && left.LastWriteTimeUtc < DateTime.UtcNow - Abandoned;
-
-    private static Argument<string> FileArgument(string description) =>
-        Arguments.NeverEmpty(new Argument<string>("FILE") { Description = description });
 
     /// <summary>Runs what fails with one line.</summary>
     public static void Run(Action action) => Run(() =>

@@ -84,6 +84,19 @@ internal static class BackupStreams
         }, cancellation);
     }
 
+    /// <summary>Reads and verifies a backup. A copy that this needs is kept as <paramref name="temporary"/>.</summary>
+    public static async Task<(string Path, BackupInfo Info)> VerifyAsync(
+        Terminal terminal, string name, string? parent, string temporary, CancellationToken cancellation)
+    {
+        (string Path, BackupInfo Info) found = default;
+        await ReadAsync(terminal, name, parent, (path, _) =>
+        {
+            found = (path, Backup.Verify(path));
+            if (path != name) File.Move(path, found.Path = temporary);
+        }, cancellation);
+        return found;
+    }
+
     // Any other file than these gets the error of a damaged backup.
     private static bool IsPlainBackup(string path)
     {

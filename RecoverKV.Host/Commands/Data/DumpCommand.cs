@@ -43,8 +43,8 @@ internal static class DumpCommand
         var json = Arguments.Flag(
             "--json",
             "Print the result as JSON. Without FILE, it goes to standard error, and the default format is ndjson.");
-        var prefix = ArchiveOptions.Text("--prefix", "PREFIX", "Export only the keys that start with this text.");
-        var from = ArchiveOptions.Text(
+        var prefix = Arguments.Text("--prefix", "PREFIX", "Export only the keys that start with this text.");
+        var from = Arguments.Text(
             "--from", "URL", "Read an archive instead of a running cluster: s3://BUCKET/PREFIX or a directory.");
         var command = context.NewCommand(
             "dump", "Export all keys and values to a file or standard output",
@@ -61,15 +61,7 @@ internal static class DumpCommand
                         },
                         ended),
                 cancellation));
-        command.Add(file);
-        command.Add(format);
-        command.Add(stale);
-        command.Add(node);
-        command.Add(atOnePoint);
-        command.Add(includeLeased);
-        command.Add(json);
-        command.Add(prefix);
-        command.Add(from);
+        command.With(file, format, stale, node, atOnePoint, includeLeased, json, prefix, from);
         var (point, fromCluster) = (new ArchivePoint(command), (AsynchronousCommandLineAction)command.Action!);
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -13,13 +13,13 @@ namespace RecoverKV.Host.Commands;
 internal sealed class ExportCommand
 {
     private readonly Option<string?> _file =
-        ArchiveOptions.Text("--etcd-snapshot", "FILE", "The snapshot to create, which must not exist.");
+        Arguments.Text("--etcd-snapshot", "FILE", "The snapshot to create, which must not exist.");
 
-    private readonly Option<string?> _from = ArchiveOptions.Text(
+    private readonly Option<string?> _from = Arguments.Text(
         "--from", "SOURCE",
         "Read a backup file, a directory from `pool backup` or an archive, instead of a running cluster.");
 
-    private readonly Option<string?> _rootPassword = ArchiveOptions.Text(
+    private readonly Option<string?> _rootPassword = Arguments.Text(
         "--root-password-file", "FILE", "In the snapshot, give the user root the password in this file.");
 
     private readonly Terminal _terminal;
@@ -30,7 +30,7 @@ internal sealed class ExportCommand
     {
         _terminal = context.Terminal;
         _command = context.NewCommand("export", "Write a key space as a snapshot of etcd", FromCluster, timeout: 30);
-        foreach (var option in (Option[])[_file, _from, _rootPassword, JsonOutput.NewOption()]) _command.Add(option);
+        _command.With(_file, _from, _rootPassword, JsonOutput.NewOption());
         (_point, var connect) = (new ArchivePoint(_command), (AsynchronousCommandLineAction)_command.Action!);
         _command.SetAction((parsed, cancellation) => parsed.GetValue(_from) is { } source
             ? RunAsync(PlanOf(parsed), (path, end) => FromSourceAsync(parsed, source, path, end), cancellation)
@@ -78,13 +78,8 @@ internal sealed class ExportCommand
             throw new UsageException($"--space does not apply, because {source} has only one key space");
 
         _point.RefuseAll(parsed, $"an archive, but {source} is a file");
-        (string Path, BackupInfo Info) found = default;
-        await BackupStreams.ReadAsync(_terminal, source, Path.GetDirectoryName(temporary), (path, _) =>
-        {
-            found = (path, Backup.Verify(path));
-            if (path != source) File.Move(path, found.Path = temporary);
-        }, cancellation);
-        return found;
+        return await BackupStreams.VerifyAsync(
+            _terminal, source, Path.GetDirectoryName(temporary), temporary, cancellation);
     }
 
     private async Task<BackupInfo> FromArchiveAsync(

@@ -29,8 +29,7 @@ internal static class ImportCommand
         var bumpRevision = new BumpRevisionOption();
         var settings = SettingsOption.Create();
         settings.Description = "A limit that the new nodes will have, such as recoverkv.limits.value. Can be repeated.";
-        foreach (var option in (Option[])[nodes, bumpRevision.Option, settings, JsonOutput.NewOption()])
-            command.Add(option);
+        command.With(nodes, bumpRevision.Option, settings, JsonOutput.NewOption());
         var intoSpace = new IntoSpaceOptions(command, terminal, "--pool-");
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -10,8 +10,7 @@ internal static class LoadCommand
 {
     public static Command Create(CommandContext context)
     {
-        var file = Arguments.NeverEmpty(
-            new Argument<string>("FILE") { Description = "The input file, or - for standard input." });
+        var file = Arguments.Text("FILE", "The input file, or - for standard input.");
         // Checked before the command connects to the cluster.
         file.Validators.Add(result =>
         {
@@ -52,9 +51,7 @@ internal static class LoadCommand
         });
         command.Add(file);
         options = new LoadOptions(command);
-        command.Add(dryRun);
-        command.Add(json);
-        return command;
+        return command.With(dryRun, json);
     }
 
     private static Stream Open(CommandContext context, string name)

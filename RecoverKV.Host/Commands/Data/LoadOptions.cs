@@ -44,7 +44,7 @@ internal sealed class LoadOptions
     {
         _format.AcceptOnlyFromAmong([.. InputOptions.Formats]);
         Option[] all = [_format, _delimiter, _header, _noHeader, _skipLines, _encoding, _literal];
-        foreach (var option in all) command.Add(option);
+        command.With(all);
     }
 
     /// <exception cref="UsageException">An option is invalid, or contradicts another one.</exception>

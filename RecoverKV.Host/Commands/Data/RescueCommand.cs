@@ -9,11 +9,9 @@ internal static class RescueCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var target = Arguments.NeverEmpty(new Argument<string>("OUT")
-        {
-            Description = "The directory in which to create one data directory per node of the new cluster, named "
-                + "after the node.",
-        });
+        var target = Arguments.Text(
+            "OUT",
+            "The directory in which to create one data directory per node of the new cluster, named after the node.");
         var folders = new Argument<string[]>("DIR")
         {
             Description = "The surviving data directories, including quarantined ones (damaged-DATE, retired-N). They "
@@ -60,8 +58,7 @@ internal static class RescueCommand
                 json.WriteStrings("report", report.ToString().TrimEnd().Split(report.NewLine));
             });
         }));
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(JsonOutput.NewOption());
     }
 
     private static string Folder(string name) => name.Length == 0

@@ -15,11 +15,9 @@ internal sealed class RestoreCommand
 {
     public const string Failed = "the restore failed";
 
-    private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("FILE")
-    {
-        Description = "The backup file or snapshot of etcd, - for standard input, or an archive: "
-            + "s3://BUCKET/PREFIX or a directory.",
-    });
+    private readonly Argument<string> _source = Arguments.Text(
+        "FILE",
+        "The backup file or snapshot of etcd, - for standard input, or an archive: s3://BUCKET/PREFIX or a directory.");
 
     private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
     {

@@ -13,8 +13,7 @@ internal sealed class RevisionOptions
 
     public RevisionOptions(Command command)
     {
-        command.Add(_bump.Option);
-        command.Add(_keep);
+        command.With(_bump.Option, _keep);
     }
 
     /// <exception cref="UsageException">The number is invalid, or both options are given.</exception>

@@ -53,17 +53,9 @@ internal sealed class SpaceRestore(
 
     private async Task<Input> FromFileAsync(string temporary, CancellationToken cancellation)
     {
-        Input? input = null;
-        await BackupStreams.ReadAsync(terminal, source, null, (path, _) =>
-        {
-            var info = Backup.Verify(path);
-            // A temporary copy would be deleted on return.
-            if (path != source) File.Move(path, temporary);
-            input = new Input(
-                path == source ? source : temporary, info,
-                $"at revision {info.Totals.Revision}, from {(source == "-" ? "standard input" : source)}");
-        }, cancellation);
-        return input!;
+        var (file, info) = await BackupStreams.VerifyAsync(terminal, source, null, temporary, cancellation);
+        return new Input(
+            file, info, $"at revision {info.Totals.Revision}, from {(source == "-" ? "standard input" : source)}");
     }
 
     private async Task<Input> FromArchiveAsync(

@@ -34,9 +34,7 @@ internal static class CasCommand
                 };
             });
         words = KeyArguments.KeyAndValue(command);
-        command.Add(uid);
-        command.Add(absent);
-        command.Add(JsonOutput.NewOption());
+        command.With(uid, absent, JsonOutput.NewOption());
         command.Validators.Add(result =>
         {
             if (result.GetResult(uid) is null == result.GetResult(absent) is null)

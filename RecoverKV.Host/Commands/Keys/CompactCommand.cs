@@ -30,9 +30,6 @@ internal static class CompactCommand
                     return (0, $"only the key history before revision {at}");
                 }
             });
-        command.Add(revision);
-        command.Add(ChangeSummary.NewOption());
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(revision, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 }

@@ -40,10 +40,7 @@ internal static class DeleteCommand
         });
         command.Aliases.Add("del");
         words = KeyArguments.Key(command);
-        command.Add(prefix);
-        command.Add(ChangeSummary.NewOption());
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(prefix, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 
     private static async Task<bool> DeleteAsync(

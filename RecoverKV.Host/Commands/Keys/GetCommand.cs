@@ -76,10 +76,9 @@ internal static class GetCommand
             };
         });
         words = KeyArguments.Key(command, mayBeEmpty: true);
-        foreach (var option in new Option[] { revision, stale, available, withUid, withRevisions }) command.Add(option);
+        command.With(revision, stale, available, withUid, withRevisions);
         range = new GetRange(command);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(JsonOutput.NewOption());
     }
 
     private static void WriteJson(Terminal terminal, Key key, Version found, KeyValue? item, ByteForm form) =>

@@ -23,7 +23,7 @@ internal sealed class GetRange
     /// <summary>Adds the options to the command.</summary>
     public GetRange(Command command)
     {
-        foreach (var option in new Option[] { _prefix, _fromKey, _limit, _keysOnly, _valuesOnly }) command.Add(option);
+        command.With(_prefix, _fromKey, _limit, _keysOnly, _valuesOnly);
     }
 
     /// <summary>Whether a range is read, instead of one key.</summary>

@@ -19,8 +19,6 @@ internal static class IncrCommand
                 };
             });
         words = KeyArguments.Key(command);
-        command.Add(by);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(by, JsonOutput.NewOption());
     }
 }

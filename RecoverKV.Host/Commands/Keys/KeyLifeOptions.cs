@@ -26,7 +26,7 @@ internal sealed class KeyLifeOptions
         // The name that `etcdctl` has for it.
         _keepLease.Aliases.Add("--ignore-lease");
         _all = [_lease, _timeToLive, _keepLease];
-        foreach (var option in _all) command.Add(option);
+        command.With(_all);
         command.Validators.Add(result =>
         {
             if (_all.Count(o => IsGiven(result.GetResult(o))) > 1)

@@ -39,7 +39,6 @@ internal static class PutCommand
         });
         words = KeyArguments.KeyAndValue(command);
         life = new KeyLifeOptions(command);
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(JsonOutput.NewOption());
     }
 }

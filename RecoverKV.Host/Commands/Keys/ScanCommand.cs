@@ -15,8 +15,8 @@ internal static class ScanCommand
     {
         RangeArguments range = null!;
         ByteFormOptions bytes = null!;
-        var after = RangeArguments.KeyOption(
-            "--after", "Resume after this key, typically the last key of the previous scan.");
+        var after = Arguments.Text(
+            "--after", "KEY", "Resume after this key, typically the last key of the previous scan.");
         var revision = Arguments.Revision("Read the keys as of this revision.");
         var limit = Arguments.Limit("Print at most N keys.");
         var reverse = Arguments.Flag("--reverse", "Print in descending key order.");
@@ -56,11 +56,9 @@ internal static class ScanCommand
                     isJson);
             });
         range = new RangeArguments(command, "Print");
-        foreach (var option in new Option[] { after, revision, limit, reverse, keys, count }) command.Add(option);
+        command.With(after, revision, limit, reverse, keys, count);
         bytes = new ByteFormOptions(command, "PREFIX, range bounds and printed keys and values");
-        command.Add(stale);
-        command.Add(format);
-        command.Add(json);
+        command.With(stale, format, json);
         command.Validators.Add(result =>
         {
             if (result.GetValue(count)

@@ -30,8 +30,7 @@ internal static class TxnCommand
                 return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
             });
         bytes = new ByteFormOptions(command, "keys and values, in both input and output");
-        command.Add(JsonOutput.NewOption());
-        return command;
+        return command.With(JsonOutput.NewOption());
     }
 
     private static void WriteJson(

@@ -27,8 +27,27 @@ internal static class Arguments
     }
 
     /// <summary>A node id.</summary>
-    public static Argument<string> Node() =>
-        NeverEmpty(new Argument<string>("NODE") { Description = "The node ID, as shown by `status`." });
+    public static Argument<string> Node() => Text("NODE", "The node ID, as shown by `status`.");
+
+    /// <summary>Adds arguments and options to a command, and returns it.</summary>
+    public static Command With(this Command command, params IEnumerable<Symbol> symbols)
+    {
+        foreach (var symbol in symbols)
+        {
+            if (symbol is Argument argument) command.Add(argument);
+            else command.Add((Option)symbol);
+        }
+
+        return command;
+    }
+
+    /// <summary>An argument that takes any text but an empty one.</summary>
+    public static Argument<string> Text(string name, string description) =>
+        NeverEmpty(new Argument<string>(name) { Description = description });
+
+    /// <summary>An option that takes any text but an empty one.</summary>
+    public static Option<string?> Text(string name, string value, string description) =>
+        NeverEmpty(new Option<string?>(name) { Description = description, HelpName = value });
 
     /// <summary>An argument that names something.</summary>
     public static Argument<T> NeverEmpty<T>(Argument<T> argument)
@@ -124,6 +143,11 @@ internal static class Arguments
         option.DefaultValueFactory = _ => defaultValue;
         return option;
     }
+
+    /// <summary>Operations per second; 0 if it is not given.</summary>
+    public static Option<double> Rate(string description) =>
+        Parsed<double>("--rate", description, "OPERATIONS", "a number above 0 and at most 10000000",
+            text => RealOf(text, double.Epsilon, 10_000_000));
 
     /// <summary>The uid of a version.</summary>
     public static Option<long> Uid(string name, string description) =>

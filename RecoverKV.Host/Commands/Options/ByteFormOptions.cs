@@ -15,8 +15,7 @@ internal sealed class ByteFormOptions
     {
         _hex = Arguments.Flag("--hex", $"Use hexadecimal for {subject}.");
         _base64 = Arguments.Flag("--base64", $"Use base64 for {subject}.");
-        command.Add(_hex);
-        command.Add(_base64);
+        command.With(_hex, _base64);
         command.Validators.Add(result =>
         {
             if (result.GetValue(_hex) && result.GetValue(_base64))

@@ -15,6 +15,14 @@ internal static class JsonOutput
     /// <summary>Creates the option.</summary>
     public static Option<bool> NewOption() => Arguments.Flag(Name, "Print JSON, one object per line.");
 
+    /// <summary>Groups subcommands, each of which takes the option.</summary>
+    public static Command Group(string name, string description, params Command[] commands)
+    {
+        var group = new Command(name, description);
+        foreach (var command in commands) group.Add(command.With(NewOption()));
+        return group;
+    }
+
     /// <summary>Whether the option was given.</summary>
     public static bool IsRequested(ParseResult parsed) =>
         parsed.CommandResult.Children.Any(child => child is OptionResult { Option.Name: Name, Implicit: false });

@@ -15,7 +15,7 @@ internal sealed class KeyArguments
     private readonly Argument<string> _key;
     private readonly ByteFormOptions _form;
     private readonly Argument<string>? _value;
-    private readonly Option<string>? _file;
+    private readonly Option<string?>? _file;
 
     private KeyArguments(Command command, bool hasValue, bool mayBeEmpty = false)
     {
@@ -29,13 +29,10 @@ internal sealed class KeyArguments
                     "The value; may be empty. Use - to read it from standard input, or -- - for a literal dash.",
                 Arity = ArgumentArity.ZeroOrOne,
             };
-            _file = Arguments.NeverEmpty(new Option<string>("--file")
-            {
-                Description = "Read the value from this file, or from standard input. It is not decoded.",
-                HelpName = DashArguments.FileOrStream,
-            });
-            command.Add(_value);
-            command.Add(_file);
+            _file = Arguments.Text(
+                "--file", DashArguments.FileOrStream,
+                "Read the value from this file, or from standard input. It is not decoded.");
+            command.With(_value, _file);
             command.Validators.Add(result =>
             {
                 if (result.GetResult(_value)?.Tokens.Count is 1 == result.GetResult(_file) is { Implicit: false })

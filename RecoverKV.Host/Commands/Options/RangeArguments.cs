@@ -19,8 +19,8 @@ internal sealed class RangeArguments
             Description = $"{verb} the keys that start with this prefix. Default: all keys.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        _from = KeyOption("--from", "The first key of the range (inclusive).");
-        _to = KeyOption("--to", "The end of the range (exclusive).");
+        _from = Arguments.Text("--from", "KEY", "The first key of the range (inclusive).");
+        _to = Arguments.Text("--to", "KEY", "The end of the range (exclusive).");
         command.Add(Prefix);
         command.Add(_from);
         command.Add(_to);
@@ -29,10 +29,6 @@ internal sealed class RangeArguments
 
     /// <summary>What the keys begin with.</summary>
     public Argument<string?> Prefix { get; }
-
-    /// <summary>An option that takes a key.</summary>
-    public static Option<string?> KeyOption(string name, string description) =>
-        Arguments.NeverEmpty(new Option<string?>(name) { Description = description, HelpName = "KEY" });
 
     /// <summary>The range.</summary>
     /// <param name="parsed">The call.</param>

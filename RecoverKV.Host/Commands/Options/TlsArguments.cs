@@ -41,9 +41,7 @@ internal sealed class TlsArguments
             }));
         }
 
-        command.Add(_authority);
-        command.Add(_certificate);
-        command.Add(_key);
+        command.With(_authority, _certificate, _key);
     }
 
     /// <summary>Whether the command line names a profile. The environment's addresses and certificates may then be

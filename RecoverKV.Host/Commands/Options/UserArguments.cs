@@ -48,8 +48,7 @@ internal sealed class UserArguments
         _user.Description = "Log in as this user." + (otherVariable is null ? $" Default: ${UserVariable}." : "");
         _file.Description = "Read the user's password from the first line of this file, or of standard input. "
             + $"Default: ${_passwordVariable}, {(otherVariable is null ? $"${FileVariable}, " : "")}or else a prompt.";
-        command.Add(_user);
-        command.Add(_file);
+        command.With(_user, _file);
         if (otherVariable is null) command.Add(_withoutTls = Arguments.Flag(WithoutTls, WithoutTlsDescription));
     }
 

@@ -12,8 +12,8 @@ internal static class ArchivePurgeCommand
 {
     public static Command Create(Terminal terminal, Argument<string> url)
     {
-        var space = ArchiveOptions.Text(SpaceOption.Name, "NAME", "The deleted key space. Required.");
-        var confirm = ArchiveOptions.Text("--confirm", "NAME", "The name again. Required.");
+        var space = Arguments.Text(SpaceOption.Name, "NAME", "The deleted key space. Required.");
+        var confirm = Arguments.Text("--confirm", "NAME", "The name again. Required.");
         var force = Arguments.Flag("--force", "Purge a --cluster of an earlier pool, which must be gone for good.");
         var command = new Command("purge", "Delete the archive of a deleted key space")
         {

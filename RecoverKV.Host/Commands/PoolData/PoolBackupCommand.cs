@@ -20,8 +20,7 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
 
     public static Command Create(CommandContext context)
     {
-        var target = Arguments.NeverEmpty(
-            new Argument<string>("DIR") { Description = "A new or empty directory for the files." });
+        var target = Arguments.Text("DIR", "A new or empty directory for the files.");
         var command = context.NewPoolCommand("backup", "Back up and verify all key spaces", parsed =>
         {
             var directory = Path.GetFullPath(parsed.GetRequiredValue(target));
@@ -31,8 +30,7 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
                 "the backup failed", new PoolBackupCommand(context.Terminal, parsed, client, directory).RunAsync,
                 cancellation);
         });
-        command.Add(target);
-        return command;
+        return command.With(target);
     }
 
     private async Task<int> RunAsync(CancellationToken cancellation)

@@ -10,20 +10,16 @@ namespace RecoverKV.Host.Commands.PoolData;
 /// <summary><c>pool restore SOURCE DIR [--nodes NAMES] [--spares NODES] [--time T]</c></summary>
 internal sealed class PoolRestoreCommand
 {
-    private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("SOURCE")
-    {
-        Description = "A directory from `pool backup`, or an archive: s3://BUCKET/PREFIX or a directory.",
-    });
+    private readonly Argument<string> _source =
+        Arguments.Text("SOURCE", "A directory from `pool backup`, or an archive: s3://BUCKET/PREFIX or a directory.");
 
-    private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
-    {
-        Description = "The directory in which to create one data directory per node, named after the node.",
-    });
+    private readonly Argument<string> _directory =
+        Arguments.Text("DIR", "The directory in which to create one data directory per node, named after the node.");
 
-    private readonly Option<string?> _spares = ArchiveOptions.Text(
+    private readonly Option<string?> _spares = Arguments.Text(
         "--spares", "NODES", "The comma-separated spares of the new pool, each as ID@HOST:PORT.");
 
-    private readonly Option<string?> _chosen = ArchiveOptions.Text(
+    private readonly Option<string?> _chosen = Arguments.Text(
         ArchivedSpaces.ChoiceOption, "IDS",
         "The comma-separated clusters to read for key spaces whose name has several in the archive. Default: those "
         + "that the catalogue records.");

@@ -10,11 +10,9 @@ internal sealed class SpaceRestoreCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The key space to create or replace." };
 
-    private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("SOURCE")
-    {
-        Description = "A backup file or snapshot of etcd, - for standard input, "
-            + "a directory from `pool backup`, or an archive.",
-    });
+    private readonly Argument<string> _source = Arguments.Text(
+        "SOURCE",
+        "A backup file or snapshot of etcd, - for standard input, a directory from `pool backup`, or an archive.");
 
     private readonly Option<bool> _replace = Arguments.Flag(
         "--replace", "Replace the data and the users of an existing space. It keeps the settings that are not given.");
@@ -29,7 +27,7 @@ internal sealed class SpaceRestoreCommand
         Arguments.Flag("--yes", "Do not ask before the data of another store replaces the space.");
 
     // Without the environment's default, which would put one tenant's data into another's space.
-    private readonly Option<string?> _from = ArchiveOptions.Text(
+    private readonly Option<string?> _from = Arguments.Text(
         SpaceOption.Name, "NAME", "The key space to read from an archive or a pool backup. Default: the same name.");
 
     private readonly Terminal _terminal;

@@ -7,7 +7,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>--into-space NAME</c>, with the settings of the new key space and the connection to its pool.</summary>
 internal sealed class IntoSpaceOptions
 {
-    private readonly Option<string?> _name = ArchiveOptions.Text(
+    private readonly Option<string?> _name = Arguments.Text(
         "--into-space", "NAME", "Create this key space in a running pool, instead of data directories.");
 
     private readonly SpaceSettingsOptions _settings;

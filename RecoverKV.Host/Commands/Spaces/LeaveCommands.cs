@@ -33,8 +33,7 @@ internal static class LeaveCommands
             });
             return risks.Count == 0 ? ExitCode.Done : ExitCode.Negative;
         });
-        command.Add(nodes);
-        return command;
+        return command.With(nodes);
     }
 
     public static Command Vacate(CommandContext context)
@@ -47,8 +46,7 @@ internal static class LeaveCommands
             SpaceText.Print(terminal, parsed, await leaving.VacateAsync(isLasting: true, end));
             return ExitCode.Done;
         });
-        command.Add(nodes);
-        return command;
+        return command.With(nodes);
     }
 
     private static Argument<string[]> Nodes() =>

@@ -37,8 +37,7 @@ internal static class PoolCommands
                 context.Terminal, parsed, $"{name} takes replicas again", json => json.WriteString("node", name));
             return ExitCode.Done;
         });
-        command.Add(node);
-        return command;
+        return command.With(node);
     }
 
     // With a node it drains that, and otherwise it rebalances.
@@ -67,8 +66,6 @@ internal static class PoolCommands
                 moves.Any(move => move.Space == space.Name) || space.Replicas.Any(replica => replica.Node == drained);
         });
         if (node is not null) command.Add(node);
-        command.Add(apply);
-        command.Add(waiting.NoWait);
-        return command;
+        return command.With(apply, waiting.NoWait);
     }
 }

@@ -11,7 +11,7 @@ internal static class RescueCommands
     {
         var (name, rename, bump) = (SpaceCommands.Name(), As(), new BumpRevisionOption());
         var cluster = PoolChange.ClusterOption();
-        var confirm = ArchiveOptions.Text("--confirm", "NAME", "The name again. Required.");
+        var confirm = Arguments.Text("--confirm", "NAME", "The name again. Required.");
         bump.Option.Description =
             "Add N to the revision and the uid. Default: 1000000000, or nothing if no write can be missing.";
         var command = context.NewPoolCommand("rescue", "Revive a key space from its last replica", parsed =>
@@ -24,13 +24,13 @@ internal static class RescueCommands
             var request = New(PoolAction.Rescue, space, parsed.GetValue(rename), parsed.GetValue(cluster));
             return Sending(context.Terminal, parsed, request with { Bump = bump.ValueOf(parsed) });
         });
-        return With(command, name, confirm, cluster, rename, bump.Option);
+        return command.With(name, confirm, cluster, rename, bump.Option, ChangeSummary.NewOption());
     }
 
     public static Command Undo(CommandContext context)
     {
         var (name, cluster, bump) = (SpaceCommands.Name(), PoolChange.ClusterOption(), new BumpRevisionOption());
-        var rename = ArchiveOptions.Text("--as", "NAME", "Bring it back under another name, beside any live space.");
+        var rename = Arguments.Text("--as", "NAME", "Bring it back under another name, beside any live space.");
         var force = Arguments.Flag(
             "--force",
             "Go on although most nodes of either store do not respond. Switch them off first. Writes may be missing.");
@@ -43,7 +43,7 @@ internal static class RescueCommands
             request = request with { Bump = bump.ValueOf(parsed), IsForced = parsed.GetValue(force) };
             return Sending(context.Terminal, parsed, request);
         });
-        return With(command, name, cluster, rename, force, bump.Option);
+        return command.With(name, cluster, rename, force, bump.Option, ChangeSummary.NewOption());
     }
 
     public static Command Adopt(CommandContext context)
@@ -57,7 +57,7 @@ internal static class RescueCommands
                 (null, var to, _) => throw new UsageException($"{(to is null ? cluster : rename).Name} requires NAME"),
                 var (only, to, id) => Sending(context.Terminal, parsed, New(PoolAction.Adopt, only, to, id)),
             });
-        return With(command, name, cluster, rename);
+        return command.With(name, cluster, rename, ChangeSummary.NewOption());
     }
 
     private static async Task<int> AdoptAllAsync(
@@ -97,14 +97,7 @@ internal static class RescueCommands
     }
 
     private static Option<string?> As() =>
-        ArchiveOptions.Text("--as", "NAME", "Another name for an orphaned space, if its own is in use.");
-
-    private static Command With(Command command, Argument name, params Option[] options)
-    {
-        command.Add(name);
-        foreach (var option in options.Append(ChangeSummary.NewOption())) command.Add(option);
-        return command;
-    }
+        Arguments.Text("--as", "NAME", "Another name for an orphaned space, if its own is in use.");
 
     private static PoolCommand New(PoolAction action, string space, string? rename, string? store) =>
         new(action, Guid.NewGuid(), space) { SpaceId = Guid.NewGuid(), To = rename, Store = store };

@@ -6,18 +6,18 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The options that give a new key space its first user.</summary>
 internal sealed class SpaceAdministratorOptions
 {
-    private readonly Option<string?> _name = ArchiveOptions.Text(
+    private readonly Option<string?> _name = Arguments.Text(
         "--admin", "USER",
         "Enable authentication in the space, with this user as its root. If the pool has authentication enabled and "
         + "the space does not, the default is the name in your certificate; a password login has no default.");
 
-    private readonly Option<string?> _password = ArchiveOptions.Text(
+    private readonly Option<string?> _password = Arguments.Text(
         "--admin-password-file", "FILE|-",
         "That user's password, required without TLS. Without one, it logs in with a client certificate.");
 
     public SpaceAdministratorOptions(Command command)
     {
-        foreach (var option in All) command.Add(option);
+        command.With(All);
     }
 
     public Option<string?>[] All => [_name, _password];

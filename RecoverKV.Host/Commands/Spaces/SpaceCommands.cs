@@ -72,8 +72,7 @@ internal static class SpaceCommands
                     $"{Failures.Prefix}note: deleted or replaced data is kept; see `recoverkv space list --deleted`");
             return ExitCode.Done;
         });
-        command.Add(deleted);
-        return command;
+        return command.With(deleted);
     }
 
     private static Command Show(CommandContext context)
@@ -83,8 +82,7 @@ internal static class SpaceCommands
             "show", "Show the settings and replicas of a key space",
             parsed => Printing(
                 context, parsed, (client, end) => client.GetSpaceAsync(parsed.GetRequiredValue(name), end)));
-        command.Add(name);
-        return command;
+        return command.With(name);
     }
 
     private static Command Set(CommandContext context)
@@ -108,8 +106,7 @@ internal static class SpaceCommands
     private static Command Move(CommandContext context)
     {
         var (name, waiting) = (Name(), new MoveWaiter(context.Terminal));
-        var from = Arguments.NeverEmpty(
-            new Argument<string>("FROM") { Description = "The node that loses its replica." });
+        var from = Arguments.Text("FROM", "The node that loses its replica.");
         var to = Arguments.NeverEmpty(new Argument<string>("TO")
         {
             Description = "The node that gets one. Default: the pool's choice.",
@@ -125,14 +122,12 @@ internal static class SpaceCommands
             SpaceText.Print(context.Terminal, parsed, moves);
             return await waiting.WaitAsync(parsed, client, space => space.Name == moves[0].Space, end);
         });
-        foreach (var argument in (Argument[])[name, from, to]) command.Add(argument);
-        command.Add(waiting.NoWait);
-        return command;
+        return command.With(name, from, to, waiting.NoWait);
     }
 
     private static Command Delete(CommandContext context)
     {
-        var (name, confirm) = (Name(), ArchiveOptions.Text("--confirm", "NAME", "The name again. Required."));
+        var (name, confirm) = (Name(), Arguments.Text("--confirm", "NAME", "The name again. Required."));
         var strict = Arguments.Flag("--if-archived", "Keep the space and fail, unless its archive has every write.");
         var erase = Arguments.Flag("--erase", "Erase the data at once. This cannot be undone.");
         var cluster = PoolChange.ClusterOption();
@@ -163,9 +158,6 @@ internal static class SpaceCommands
                 return ExitCode.Done;
             };
         });
-        command.Add(name);
-        foreach (var option in (Option[])[confirm, strict, erase, cluster, ChangeSummary.NewOption()])
-            command.Add(option);
-        return command;
+        return command.With(name, confirm, strict, erase, cluster, ChangeSummary.NewOption());
     }
 }

@@ -8,26 +8,26 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The settings of a key space as options. The pool checks their ranges.</summary>
 internal sealed class SpaceSettingsOptions
 {
-    private readonly Option<string?> _replicas = ArchiveOptions.Text(
+    private readonly Option<string?> _replicas = Arguments.Text(
         "--replicas", "N", "The number of replicas, 1 to 9. A new space has 3, or one on each node of a smaller pool.");
 
-    private readonly Option<string?> _quota = ArchiveOptions.Text(
+    private readonly Option<string?> _quota = Arguments.Text(
         "--quota", "SIZE", "The memory for its keys and values, at least 16MiB. A new space has 1GiB.");
 
-    private readonly Option<string?> _port = ArchiveOptions.Text(
+    private readonly Option<string?> _port = Arguments.Text(
         "--etcd-port", "PORT",
         "The port on which the nodes serve the space to etcd's clients; 0 for none. The nodes of `up` use consecutive "
         + "ports.");
 
-    private readonly Option<string?> _rate = ArchiveOptions.Text(
+    private readonly Option<string?> _rate = Arguments.Text(
         "--rate-limit", "N", "The request units per second that each node serves for the space; 0 for no limit.");
 
     private readonly Option<string?> _userRate =
-        ArchiveOptions.Text("--user-rate-limit", "N", "The same limit for each user of the space.");
+        Arguments.Text("--user-rate-limit", "N", "The same limit for each user of the space.");
 
     public SpaceSettingsOptions(Command command)
     {
-        foreach (var option in All) command.Add(option);
+        command.With(All);
     }
 
     public Option<string?>[] All => [_replicas, _quota, _port, _rate, _userRate];

@@ -1,10 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
 
@@ -54,27 +52,19 @@ internal sealed class EventPrinter(Stream output, ByteForm form, bool json, Canc
         _lines.Write("\n"u8);
     }
 
-    private void WriteJson(in WatchEvent told)
+    private void WriteJson(WatchEvent told) => JsonOutput.Write(_lines, writer =>
     {
-        using (var writer = new Utf8JsonWriter(_lines, NdjsonFormat.Writing))
+        writer.WriteNumber("revision", told.Revision);
+        writer.WriteString("event", WordOf(told));
+        writer.WriteBytes("key", told.Item.Key.Bytes, form);
+        if (told.Kind == WatchEventKind.Put)
         {
-            writer.WriteStartObject();
-            writer.WriteNumber("revision", told.Revision);
-            writer.WriteString("event", WordOf(told));
-            NdjsonFormat.WriteProperty(writer, "key", form.Print(told.Item.Key.Bytes.Span));
-            if (told.Kind == WatchEventKind.Put)
-            {
-                NdjsonFormat.WriteProperty(writer, "value", form.Print(told.Item.Value.Span));
-                writer.WriteNumber("createRevision", told.Item.CreateRevision);
-                writer.WriteNumber("version", told.Item.Version);
-                writer.WriteNumber("lease", told.Item.Lease);
-            }
-
-            if (told.Previous is { } previous)
-                NdjsonFormat.WriteProperty(writer, "previous", form.Print(previous.Value.Span));
-            writer.WriteEndObject();
+            writer.WriteBytes("value", told.Item.Value, form);
+            writer.WriteNumber("createRevision", told.Item.CreateRevision);
+            writer.WriteNumber("version", told.Item.Version);
+            writer.WriteNumber("lease", told.Item.Lease);
         }
 
-        _lines.Write("\n"u8);
-    }
+        if (told.Previous is { } previous) writer.WriteBytes("previous", previous.Value, form);
+    });
 }

@@ -13,7 +13,7 @@ internal static class WatchCommand
         RangeArguments range = null!;
         ByteFormOptions bytes = null!;
         ProgramArguments program = null!;
-        var only = RangeArguments.KeyOption("--only", "Watch only this key.");
+        var only = Arguments.Text("--only", "KEY", "Watch only this key.");
         var revision = Arguments.Revision("Start at this revision (inclusive). Default: only new changes.");
         var previous = Arguments.Flag("--previous", "Also print the previous value, on a separate \"old\" line.");
         previous.Aliases.Add("--prev-kv");
@@ -69,8 +69,7 @@ internal static class WatchCommand
                             : new EventProgram(run, form, interrupt).RunAsync), prints: run is null));
             });
         range = new RangeArguments(command, "Watch");
-        foreach (var option in new Option[] { only, revision, previous, noPuts, noDeletes, limit, format, json, exec })
-            command.Add(option);
+        command.With(only, revision, previous, noPuts, noDeletes, limit, format, json, exec);
         bytes = new ByteFormOptions(command, "PREFIX, key options and reported keys and values");
         program = new ProgramArguments(
             command,
