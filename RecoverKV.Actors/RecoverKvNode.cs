@@ -57,15 +57,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
             (settings, folder, system, owner, supervisor, gateway, notice, log);
         Network = ListenerContext.Of(system)!;
         Gateway = new OwnGateway(received => Connect(Principal.Node, received, static () => true));
-        if (settings.Space is null)
+        if (Runtime.Send is null)
         {
             Pool = new NodePool(system, () => owner.View, Gateway, folder.Cluster);
         }
         else
         {
             var warnings = new RateLimitedLog(log.For(nameof(ClientListener)));
-            Strands.Of(system).IsTimeSliced = true;
-            Strands.Of(system).Scheduler = SpaceQueue.Shared.Add;
             Clients = new ClientListener(
                 (ExtendedActorSystem)system, Network, Strands.Of(system),
                 line => warnings.Add(LogEvents.ClientDisconnected, line));
@@ -98,10 +96,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>How far its replica is.</summary>
     internal ReplicaProgress Progress => _owner.Progress;
 
-    /// <summary>Its part in the pool; null for a key space other than the default one.</summary>
+    /// <inheritdoc cref="NodeHost.Runtime"/>
+    internal SpaceRuntime Runtime => NodeHost.Of(System).Runtime;
+
+    /// <summary>Its part in the pool; null unless it has the node's port.</summary>
     internal NodePool? Pool { get; }
 
-    /// <summary>Takes the clients of such a space, which has no port of its own.</summary>
+    /// <summary>Takes its clients if it has no port of its own.</summary>
     internal ClientListener? Clients { get; }
 
     /// <summary>Sends requests as the node itself.</summary>
@@ -153,7 +154,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             SqliteLibrary.Check();
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             if (folder.Cluster != Guid.Empty && !folder.IsSuccessor) settings = settings.WithExistingData();
-            if (settings is { Space: null, Pool.IsJoining: true } && folder.Cluster != Guid.Empty)
+            if (settings.Pool is { IsJoining: true, Contacts.Count: > 0 } && folder.Cluster != Guid.Empty)
             {
                 var probing = new ListenerContext(settings, credentials) { Resolver = resolver };
                 var strangers = await OtherCluster.ContactsAsync(probing, folder.Cluster).ConfigureAwait(false);
@@ -360,11 +361,12 @@ public sealed class RecoverKvNode : IAsyncDisposable
             folder.Journal, settings.Durability,
             newState: () => ReplicaCore.NewState(
                 settings.WithLimits(folder.HasSmallLimits).ProtocolOptions(Guid.Empty, 1, 0)),
-            walQuota: DiskQuota.ShareOf(folder.Path, settings.Space is null ? settings.Quota.Disk : SpaceDisk.Least));
+            // A running replica cannot resize this log, so it must fit into the share of the smallest quota.
+            walQuota: DiskQuota.ShareOf(
+                folder.Path, host.Runtime.DiskShare?.Invoke(SpaceDisk.MinQuota) ?? settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
-        var config = settings.Space is null ? AkkaConfig.Of(settings) : AkkaConfig.OfSpace(settings);
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(config), context, log, metrics, host, .. storage]);
+            [BootstrapSetup.Create().WithConfig(host.Runtime.Akka(settings)), context, log, metrics, host, .. storage]);
         try
         {
             return log.CreateSystem(NodeSettings.SystemName, setup);

@@ -5,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
@@ -179,6 +180,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         };
         try
         {
+            await OwnThread.Run(Spaces.Host.Sweeper.BeforeStart);
             // The log already has the notices.
             await space.StartAsync(hosting, notice: static _ => { }, _stopping.Token);
         }

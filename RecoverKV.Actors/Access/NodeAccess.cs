@@ -41,7 +41,7 @@ internal sealed class NodeAccess : IExtension
         _settings = _context?.Settings.Auth ?? AuthSettings.Default;
         _tokens = new Tokens(_settings.TokenLifetime, TimeProvider.System)
         {
-            Scope = _context?.Settings.Space?.Id.ToByteArray() ?? [],
+            Scope = _context?.Settings.Space.TokenScope ?? [],
         };
         Audit = new AuditLog(Logging.GetLogger(system, typeof(AuditLog)).Write, _metrics, Clock);
     }

@@ -43,6 +43,7 @@ public static class AkkaConfig
     internal static Config OfSpace(NodeSettings settings) => ConfigurationFactory.ParseString($$"""
         {{General(settings)}}
         akka.scheduler.implementation = "RecoverKV.Actors.Timers.SharedScheduler, RecoverKV.Actors"
+        akka.actor.recoverkv-strand.time-sliced = on
         # A time slice ends only between two runs of a mailbox.
         akka.actor.recoverkv-strand.throughput = 4
         # Akka chooses this mailbox anyway, but without its name it merges the whole configuration to size the stash.

@@ -1,16 +1,15 @@
 namespace RecoverKV.Actors.Configuration;
 
-/// <summary>The key space that a replica belongs to, if that is not the default space.</summary>
+/// <summary>The key space that a replica belongs to.</summary>
 /// <param name="Name">Its name, which a later space may have again.</param>
-/// <param name="Id">Its id in the catalogue.</param>
-/// <param name="Node">The settings of the node that runs the replica.</param>
-internal sealed record SpaceIdentity(string Name, Guid Id, NodeSettings Node);
+/// <param name="TokenScope">What the signatures of its tokens cover, so that no other space accepts them.</param>
+/// <param name="Node">The node's settings, if the replica's are derived from them.</param>
+internal sealed record SpaceIdentity(string Name, byte[] TokenScope, NodeSettings? Node);
 
 // A replica of a key space runs with settings that are derived from its node's.
 public sealed partial record NodeSettings
 {
-    /// <summary>Null for the default space.</summary>
-    internal SpaceIdentity? Space { get; private init; }
+    internal SpaceIdentity Space { get; private init; } = new(Client.SpaceName.Default, [], null);
 
     /// <summary>Whether the default space has whatever memory the other spaces leave.</summary>
     internal bool HasAutoQuota { get; private init; }
@@ -33,7 +32,7 @@ public sealed partial record NodeSettings
         var history = Math.Min(Protocol.HistoryBytes, Math.Max(backed / 4, 1024 * 1024));
         return this with
         {
-            Space = new SpaceIdentity(name, id, this),
+            Space = new SpaceIdentity(name, id.ToByteArray(), this),
             Data = data,
             Members = members,
             Listed = [],
@@ -44,12 +43,13 @@ public sealed partial record NodeSettings
             ChaosSecret = "",
             Auth = Auth with { InitialRoot = "" },
             Etcd = Etcd with { SpaceUrls = node => node == Self.Node.Name ? etcdUrls() : [] },
-            Pool = Pool with { IsJoining = isJoining, IsSpare = false, IsObserver = false },
+            Pool = Pool with { IsJoining = isJoining, IsSpare = false, IsObserver = false, Contacts = [] },
             Protocol = new SizeLimits(Protocol.MaxKeyBytes, Protocol.MaxValueBytes).ApplyTo(Protocol, members) with
             {
                 Nodes = [.. members.Select(member => member.Node)],
                 Addresses = members.ToDictionary(member => member.Node, member => member.Endpoint),
                 IsJoining = isJoining,
+                HostFindsPeers = true,
                 IdleRoundsPerSlice = 50,
                 RestInterval = 20 * Protocol.HeartbeatInterval,
                 MemoryQuota = quota,

@@ -266,7 +266,6 @@ public sealed partial record NodeSettings
         Self = new MemberId(Self.Node, incarnation),
         Run = run,
         Seed = seed,
-        HostFindsPeers = Space is not null,
     };
 
     /// <summary>These settings in a cluster that has the given set of <see cref="SizeLimits">default

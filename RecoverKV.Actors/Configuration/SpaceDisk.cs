@@ -3,10 +3,9 @@ namespace RecoverKV.Actors.Configuration;
 /// <summary>How a node's disk is shared out among its key spaces.</summary>
 internal static class SpaceDisk
 {
-    private const long MiB = 1024 * 1024, MinQuota = 16 * MiB;
+    public const long MinQuota = 16 * MiB;
 
-    /// <summary>The share of the smallest space. What a running replica cannot resize must fit into it.</summary>
-    public static long Least => For(MinQuota);
+    private const long MiB = 1024 * 1024;
 
     /// <summary>What a replica with this memory quota reserves and may use. In pages, data takes up to twice its size,
     /// both in the checkpoint and in its write-ahead log. The second term is for the journal and the key history, and

@@ -115,13 +115,13 @@ internal sealed class GatewayActor : UntypedActor
                     .PipeTo(sender);
                 break;
             case PoolRequest request:
-                sender.Tell(_settings.Space is null
-                    ? new Unsupported(ClientCodec.ManifestOf(request))
-                    : new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool")
-                        .To(request));
+                sender.Tell(_host.Runtime.IsPlacedByPool
+                    ? new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool")
+                        .To(request)
+                    : new Unsupported(ClientCodec.ManifestOf(request)));
                 break;
             case MembershipRequest { Action: not (MembershipAction.List or MembershipAction.RaiseLimits) } change
-                when _settings.Space is not null && IConnection.PrincipalOf(sender) != Principal.Node:
+                when _host.Runtime.IsPlacedByPool && IConnection.PrincipalOf(sender) != Principal.Node:
                 sender.Tell(new MembershipReply(
                     change.Id, MembershipStatus.Invalid,
                     "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));

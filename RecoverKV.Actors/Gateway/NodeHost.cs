@@ -22,6 +22,9 @@ internal sealed class NodeHost : Setup
     /// <summary>The key space that the replica belongs to.</summary>
     public ISpaceHost Space { get; init; } = new Standalone();
 
+    /// <summary>How the replica runs.</summary>
+    public SpaceRuntime Runtime { get; init; } = SpaceRuntime.OfDefault;
+
     /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
     public Action Crash { get; init; } = UncleanExit.Now;
 

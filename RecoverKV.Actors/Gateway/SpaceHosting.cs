@@ -1,5 +1,4 @@
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
@@ -52,13 +51,7 @@ internal interface ISpaceHost
     /// <summary>The state of its archiver; null if it has none.</summary>
     ArchiveFigures? Archive => null;
 
-    /// <summary>What bounds its campaigns; null for the default space, which never waits for others.</summary>
-    Protocol.Elections.ICampaignLimit? Campaigns => null;
-
     /// <summary>Reports the size of the keys and values. Returns the present quota and, if spaces share the node's
     /// memory, how much of the quota that allows. Null leaves the configured quota.</summary>
     (long Quota, long? Allowed)? ClaimMemory(long bytes, bool hasServed) => null;
-
-    /// <summary>Sends a message to another replica. Returns false if Akka.Remote carries this space.</summary>
-    bool TrySend(PeerEnvelope envelope) => false;
 }

@@ -16,7 +16,7 @@ internal static class ClusterSecret
 
     /// <summary>It is empty where certificates authenticate nodes, and in a single node that accepts no
     /// peers.</summary>
-    public static Lazy<byte[]> Of(NodeSettings settings) => Known.GetValue(settings.Space?.Node ?? settings, Read);
+    public static Lazy<byte[]> Of(NodeSettings settings) => Known.GetValue(settings.Space.Node ?? settings, Read);
 
     private static Lazy<byte[]> Read(NodeSettings settings)
     {

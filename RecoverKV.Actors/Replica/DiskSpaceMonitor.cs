@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
@@ -12,8 +12,8 @@ namespace RecoverKV.Actors.Replica;
 /// reports the result. Only the replica's actor uses it.
 /// </summary>
 internal sealed class DiskSpaceMonitor(
-    ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
-    ILoggingAdapter log)
+    ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, SpaceRuntime runtime,
+    IActorRef self, ILoggingAdapter log)
 {
     // A key space can write its whole share within an interval, so it also checks after each such part of it.
     private const int ChecksPerShare = 64;
@@ -21,11 +21,7 @@ internal sealed class DiskSpaceMonitor(
     // An overbooked volume fills up before the shares do.
     private const long ChecksPerSpare = 16, MinSpare = 8 * 1024 * 1024;
 
-    private static readonly TimeSpan ShortInterval = TimeSpan.FromSeconds(0.25);
-
-    // Each check takes a thread, so the many key spaces of a node check less often than the keeper of the reserve.
-    private readonly TimeSpan _interval = room.KeepsReserve ? ShortInterval : TimeSpan.FromSeconds(2);
-    private readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(room.KeepsReserve ? 2 : 30);
+    private static readonly TimeSpan WhileFull = TimeSpan.FromSeconds(0.25);
 
     private TimeSpan _begunAt = Times.Never;
     private long _dueAtBytes = long.MaxValue;
@@ -44,13 +40,12 @@ internal sealed class DiskSpaceMonitor(
     /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
     public void Tick(TimeSpan now, bool isIdle)
     {
-        var interval = isIdle ? _idleInterval : core.IsDiskFull ? ShortInterval : _interval;
+        var interval = isIdle ? runtime.DiskChecks.Idle : core.IsDiskFull ? WhileFull : runtime.DiskChecks.Busy;
         if (_isLooking || now < _begunAt + interval && core.State.AppliedBytes < _dueAtBytes) return;
         (_isLooking, _begunAt) = (true, now);
         // No quota counts the sessions, and no client can delete them. They are in the checkpoint and in its log.
-        long? share = room.KeepsReserve
-            ? null
-            : SpaceDisk.For(Math.Max(core.Space.MemoryQuota, core.State.Bytes)) + 2 * core.State.Sessions.Bytes;
+        var share = runtime.DiskShare?.Invoke(Math.Max(core.Space.MemoryQuota, core.State.Bytes))
+            + 2 * core.State.Sessions.Bytes;
         _dueAtBytes = core.State.AppliedBytes + share / ChecksPerShare ?? long.MaxValue;
         var (bytes, hasCheckpoint) = (core.State.FileBytes, core.Checkpoints.SavedUid > Uid.Zero);
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file

@@ -15,7 +15,7 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
 {
     private readonly PeerDirectory _directory = ListenerContext.Of(system)?.Peers ?? new(settings.Members);
     private readonly Dictionary<NodeId, IActorRef> _resolved = [];
-    private readonly ISpaceHost _space = NodeHost.Of(system).Space;
+    private readonly Action<PeerEnvelope>? _send = NodeHost.Of(system).Runtime.Send;
     private int _version;
 
     /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
@@ -46,10 +46,12 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
     public void Send(PeerEnvelope envelope)
     {
         var peer = envelope.Header.To;
-        if (IsOpen(peer) && !_space.TrySend(envelope)) To(peer)?.Tell(envelope, ActorRefs.NoSender);
+        if (!IsOpen(peer)) return;
+        if (_send is not null) _send(envelope);
+        else To(peer)?.Tell(envelope, ActorRefs.NoSender);
     }
 
-    /// <summary>The default space's replica on a node; null if its address is not known.</summary>
+    /// <summary>The replica that Akka.Remote reaches on a node; null if its address is not known.</summary>
     public IActorRef? To(NodeId peer)
     {
         if (_directory.Version is var version && version != _version)

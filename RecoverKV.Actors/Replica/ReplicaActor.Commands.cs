@@ -41,7 +41,7 @@ internal sealed partial class ReplicaActor
     private void OnClockPaused(TimeSpan missed)
     {
         _core.ClockPaused(Now);
-        if (_settings.Space is not null || missed < _options.HeartbeatInterval) return;
+        if (!_host.Runtime.LogsClockPauses || missed < _options.HeartbeatInterval) return;
         _log.Write(
             LogEvents.ClockPaused,
             $"The machine was paused for {(long)missed.TotalMilliseconds} ms, or its wall clock was set forward, so "

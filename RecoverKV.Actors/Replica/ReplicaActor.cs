@@ -113,7 +113,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
             StepsOnTick = false,
             EmbedsSequencer = false,
-            Campaigns = _host.Space.Campaigns,
+            Campaigns = _host.Runtime.Campaigns,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,
@@ -184,15 +184,11 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
             restored?.Keys ?? 0);
         var quota = _settings.Quota;
-        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers)
-        {
-            KeepsReserve = _settings.Space is null,
-            Shared = _host.Space.Volume,
-        };
-        _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, Self, _log);
+        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { Shared = _host.Space.Volume };
+        _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, _host.Runtime, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
         _receiver = new StateReceiver(_core, _storeWriter, _load);
-        _ticks = new ReplicaTicks(_core, Timers, Now, isOfSpace: _settings.Space is not null);
+        _ticks = new ReplicaTicks(_core, Timers, _host.Runtime.Tick, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
         _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
         if (_settings.Archive is not null) _archive = new ArchiveFeed(_core, _folder, _checkpoints, _room);

@@ -12,9 +12,9 @@ namespace RecoverKV.Actors.Replica;
 /// has to notice that the heartbeats have stopped, and does so before the read lease ends. Used by the replica's actor
 /// only.
 /// </summary>
-internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan startedAt, bool isOfSpace)
+internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan interval, TimeSpan startedAt)
 {
-    private readonly Ticker _ticker = new(timers, IdleInterval(core.Options), startedAt, isOfSpace);
+    private readonly Ticker _ticker = new(timers, interval, IdleInterval(core.Options), startedAt);
 
     /// <inheritdoc cref="Ticker.IsIdle"/>
     public bool IsIdle => _ticker.IsIdle;

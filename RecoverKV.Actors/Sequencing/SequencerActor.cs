@@ -33,7 +33,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
     private readonly TimeSpan _heartbeatInterval, _restInterval;
-    private readonly bool _isOfSpace;
+    private readonly SpaceRuntime _runtime = NodeHost.Of(Context.System).Runtime;
     private bool _hasBacklog;
     private Ticker _ticker = null!;
 
@@ -44,7 +44,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
     {
         (_sequencer, _heartbeatInterval) = (new Sequencer(options), options.HeartbeatInterval);
-        (_isOfSpace, _restInterval) = (settings.Space is not null, options.RestInterval);
+        _restInterval = options.RestInterval;
         _callers = new Callers(options.AnswerBytes, NodeAccess.Of(Context.System).Audit);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         (_gateway, _view, _currentView) = (gateway, view, () => _view!);
@@ -63,7 +63,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             .WithDispatcher(AkkaConfig.StrandDispatcher);
 
     /// <inheritdoc/>
-    protected override void PreStart() => _ticker = new Ticker(Timers, _heartbeatInterval, Now, _isOfSpace);
+    protected override void PreStart() => _ticker = new Ticker(Timers, _runtime.Tick, _heartbeatInterval, Now);
 
     /// <inheritdoc/>
     protected override void PostStop() => _refusals.Tick(TimeSpan.MaxValue);
@@ -94,8 +94,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 // Resting spaces share a few moments, so that their heartbeats travel together.
                 if (_sequencer.IsResting)
                     _ticker.Rest(_restInterval - new TimeSpan(now.Ticks % (_restInterval / 8).Ticks));
-                // One dead node must not keep all key spaces awake.
-                else _ticker.Review(now, _isOfSpace ? _sequencer.IsQuiet : _sequencer.IsSettled);
+                else _ticker.Review(now, _runtime.IsIdle(_sequencer));
                 _callers.Tick(now);
                 _refusals.Tick(now);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);

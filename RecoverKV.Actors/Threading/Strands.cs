@@ -11,7 +11,7 @@ internal static class Strands
 {
     private static readonly ConditionalWeakTable<ActorSystem, Strand> OfSystems = [];
 
-    internal static Strand Of(ActorSystem system) => OfSystems.GetValue(system, _ => NodeThreads.NewStrand());
+    internal static Strand Of(ActorSystem system) => OfSystems.GetValue(system, Create);
 
     /// <summary>Sends a message once the work that waits on the strand has run. A message that an actor sent to itself
     /// directly would be handled before the sockets are read.</summary>
@@ -22,6 +22,11 @@ internal static class Strands
     /// caller must hold no lock.</summary>
     internal static void TellHere(ActorSystem system, IActorRef actor, object message, IActorRef? sender) =>
         Of(system).ExecuteHere(new Delivery(actor, message, sender));
+
+    private static Strand Create(ActorSystem system) =>
+        system.Settings.Config.GetBoolean("akka.actor.recoverkv-strand.time-sliced")
+            ? new Strand(SpaceQueue.Shared.Add) { IsTimeSliced = true }
+            : NodeThreads.NewStrand();
 
     private sealed class Delivery(IActorRef actor, object message, IActorRef? sender = null) : IThreadPoolWorkItem
     {

@@ -3,16 +3,13 @@ using Akka.Actor;
 namespace RecoverKV.Actors.Timers;
 
 /// <summary>
-/// Sends an actor its ticks: every <see cref="Interval"/> while there is work, and at a longer interval once there has
-/// been none for a second. Ticks decide only when something is noticed, never what is committed. Used by one actor.
+/// Sends an actor its ticks: at a short interval while there is work, and at a longer one once there has been none for
+/// a second. Ticks decide only when something is noticed, never what is committed. Used by one actor.
 /// </summary>
 internal sealed class Ticker
 {
-    /// <summary>The time between ticks while there is work.</summary>
+    /// <summary>The shortest time between ticks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-
-    // A failed node gives all key spaces work at once, and their ticks must leave CPU time for the elections.
-    private static readonly TimeSpan SpaceInterval = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
 
@@ -22,13 +19,14 @@ internal sealed class Ticker
 
     /// <summary>Starts to tick.</summary>
     /// <param name="timers">The actor's timers.</param>
+    /// <param name="interval">The time between ticks while there is work, if it fits twice into the idle
+    /// one.</param>
     /// <param name="idleInterval">The time between ticks while there is no work.</param>
     /// <param name="now">The local clock.</param>
-    /// <param name="isOfSpace">Whether the actor belongs to a key space other than the default one.</param>
-    public Ticker(ITimerScheduler timers, TimeSpan idleInterval, TimeSpan now, bool isOfSpace)
+    public Ticker(ITimerScheduler timers, TimeSpan interval, TimeSpan idleInterval, TimeSpan now)
     {
         (_timers, _idleInterval, _workedAt) = (timers, idleInterval, now);
-        _interval = isOfSpace && idleInterval >= 2 * SpaceInterval ? SpaceInterval : Interval;
+        _interval = idleInterval >= 2 * interval ? interval : Interval;
         Start(_interval);
     }
 

@@ -90,7 +90,7 @@ internal sealed class Backend(NodeStore own)
     public CancellationToken Removed => own.Removed;
 
     /// <summary>Whether this is the replica of a key space that has moved to another node.</summary>
-    public bool HasMoved => own.Settings.Space is not null && Removed.IsCancellationRequested;
+    public bool HasMoved => Removed.IsCancellationRequested && own.Current!.Runtime.IsPlacedByPool;
 
     /// <summary>Whether this node is a learner, which includes an observer.</summary>
     public bool IsLearner => Facts.AsLearner is not null;

@@ -23,9 +23,6 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     private string? _full;
     private long _preallocatedAt = -1;
 
-    /// <summary>False for a key space, which shares the reserve file of its node.</summary>
-    public bool KeepsReserve { get; init; } = true;
-
     /// <summary>Null on a node that cannot have key spaces.</summary>
     public ISharedVolume? Shared { get; init; }
 
@@ -56,7 +53,8 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// <summary>Checks the space. Returns a short reason if it is insufficient, otherwise null.</summary>
     /// <param name="most">The estimated maximum size of the checkpoint file.</param>
     /// <param name="share">For a key space, its present share of the disk, in place of the quota. Quarantined files do
-    /// not count against it, because its tenant cannot remove them.</param>
+    /// not count against it, because its tenant cannot remove them. Only a replica without a share keeps the reserve
+    /// file.</param>
     /// <exception cref="IOException">The volume cannot be queried.</exception>
     public string? Look(long most, long? share = null)
     {
@@ -64,7 +62,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
         var ((used, quarantined), forCheckpoint) = (Used(), ForCheckpoint(most));
         var shared = Shared?.Claim(used, () => ForCheckpoint(most));
-        var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
+        var free = share is null ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         var needed = reserve + forCheckpoint;
         // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
         if (_full is not null) needed += reserve;
@@ -79,7 +77,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var full = left < needed ? Words(left, name, needed)
             : free < floor ? Words(free, "the volume", floor)
             : null;
-        if (KeepsReserve && free > 2 * ForCatalogue) KeepForCatalogue();
+        if (share is null && free > 2 * ForCatalogue) KeepForCatalogue();
         return _full = full;
     }
 

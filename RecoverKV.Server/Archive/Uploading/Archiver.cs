@@ -108,8 +108,7 @@ internal sealed class Archiver : IAsyncDisposable
             _store ??= IObjectStore.Open(_settings.Location);
             _writer ??= new ChainWriter(
                 new ClusterArchive(
-                    _store, _node.Settings.Space?.Name ?? Client.SpaceName.Default, head.Cluster,
-                    () => KeyRing.Load(_settings.KeyFile)),
+                    _store, _node.Settings.Space.Name, head.Cluster, () => KeyRing.Load(_settings.KeyFile)),
                 _node, _settings, _health);
             var pause = await _writer.StepAsync(head, isLast, cancellation);
             _health.Succeeded(ArchiveTask.Log);

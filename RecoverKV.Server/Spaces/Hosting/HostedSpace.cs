@@ -1,8 +1,6 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Protocol.Elections;
-using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
@@ -20,22 +18,24 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly SpaceHost _host;
+    private readonly Func<SpaceRecord> _record;
     private readonly NodeLogger _log;
     private readonly NodeMemory.Account _memory;
     private readonly NodeDisk.Account _disk;
     private volatile bool _hasServed;
     private long _closedUntil;
 
-    public HostedSpace(SpaceHost host, NodeStore store, NodeLogger log)
+    public HostedSpace(
+        SpaceHost host, Func<SpaceRecord> record, NodeStore store, NodeMemory.Account memory, NodeLogger log)
     {
-        (_host, Store, _log, Stopping) = (host, store, log, _stopping.Token);
+        (_host, _record, Store, _memory, _log, Stopping) = (host, record, store, memory, log, _stopping.Token);
+        Id = Record.Id;
         if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
-        _memory = host.Memory.Open(isDefault: Id == Guid.Empty);
         _disk = host.Disk.Open(() => (_memory.Bytes, _hasServed));
     }
 
     /// <summary>Its id in the catalogue; empty for the default space.</summary>
-    public Guid Id => Store.Settings.Space?.Id ?? Guid.Empty;
+    public Guid Id { get; }
 
     /// <summary>What its fronts call.</summary>
     public NodeStore Store { get; }
@@ -48,7 +48,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <summary>Cancelled when its streams should end.</summary>
     public CancellationToken Stopping { get; }
 
-    public SpaceRecord Record => _host.RecordOf(Id);
+    public SpaceRecord Record => _record();
 
     /// <inheritdoc/>
     public bool IsOpen => Record.Phase == SpacePhase.Open && Environment.TickCount64 >= _closedUntil;
@@ -61,9 +61,6 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public ArchiveFigures? Archive => Archiver?.Figures;
-
-    /// <inheritdoc/>
-    public ICampaignLimit? Campaigns => Id == Guid.Empty ? null : _host.Campaigns;
 
     /// <summary>Whether its view has it as a member.</summary>
     public bool IsMember => Store.View is { Epoch: > 0 } view && view.Nodes.Any(node => node.Node == _host.Self);
@@ -80,7 +77,6 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <exception cref="NodeFailedException">Its data directory cannot be used.</exception>
     public async Task StartAsync(NodeHost hosting, Action<string>? notice, CancellationToken stop)
     {
-        if (Id == Guid.Empty) await OwnThread.Run(_host.Sweeper.BeforeStart);
         // Creating an actor system blocks a thread until work on the pool is done, so it must not take a pool thread.
         Store.Attach(await await OwnThread.Run(
             () => RecoverKvNode.StartAsync(
@@ -96,16 +92,6 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         var limits = _memory.Update(bytes, quota, hasServed);
         _hasServed = hasServed;
         return limits;
-    }
-
-    /// <inheritdoc/>
-    public bool TrySend(PeerEnvelope envelope)
-    {
-        if (Id == Guid.Empty) return false;
-        // Not the view's address, which changes only with a quorum.
-        if (_host.Catalogue.Find(envelope.Header.To.Name) is { } peer)
-            _host.Links.Send(peer, Id, envelope, Store.Settings.Memory.PeerLink);
-        return true;
     }
 
     /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise

@@ -48,19 +48,22 @@ internal sealed class NodeMemory(NodeSettings settings, Action<LoggedEvent> log)
         return left < 0 ? settings.Quota.Memory : Math.Max(MinDefaultQuota, left);
     }
 
-    public Account Open(bool isDefault)
+    public Account Open()
     {
-        if (!isDefault) Interlocked.Increment(ref _replicas);
-        return new Account(this, isDefault);
+        Interlocked.Increment(ref _replicas);
+        return new Account(this);
     }
 
+    public Account OpenDefault() => new DefaultAccount(this);
+
     /// <summary>The part of one replica. Only its actor updates it, and it is closed after that has stopped.</summary>
-    public sealed class Account(NodeMemory node, bool isDefault)
+    public class Account(NodeMemory node)
     {
         private readonly Baseline _baseline = new();
-        private (long Given, long Effective, bool HasServed) _quota;
 
         public long Bytes { get; private set; }
+
+        protected virtual bool IsCounted => true;
 
         /// <summary>Returns the replica's quota, and as much of it as the node has memory for. The latter is null if
         /// it shares no memory.</summary>
@@ -68,29 +71,42 @@ internal sealed class NodeMemory(NodeSettings settings, Action<LoggedEvent> log)
         {
             var growth = bytes - Bytes;
             Bytes = bytes;
-            if (isDefault && !node._countsDefault) return (quota, null);
+            if (!IsCounted) return (quota, null);
             Interlocked.Add(ref node._used, growth);
             var (free, isShared) = (node.Free, node.Replicas > 0);
             var baseline = _baseline.Update(bytes, isShort: free == 0, hasServed);
             node._warning.Update(isShared ? node.Used : 0, node.Limit);
             if (!isShared) return (quota, null);
-            if (isDefault) quota = AboveUse(quota, hasServed);
+            quota = Adjust(quota, hasServed);
             if (baseline + free >= quota) return (quota, quota);
             // Rounded down, so that the writes of other spaces seldom change the status of an idle one.
             var share = free == 0 ? 0 : 1L << BitOperations.Log2((ulong)free);
             return (quota, Math.Min(quota, baseline + share + node.Slack));
         }
 
-        public void Close()
+        public virtual void Close()
         {
-            if (isDefault) return;
             Interlocked.Add(ref node._used, -Bytes);
             Interlocked.Decrement(ref node._replicas);
             node._warning.Update(node.Used, node.Limit);
         }
 
+        protected virtual long Adjust(long quota, bool hasServed) => quota;
+    }
+
+    // It has no overhead, and lasts as long as the node.
+    private sealed class DefaultAccount(NodeMemory node) : Account(node)
+    {
+        private (long Given, long Effective, bool HasServed) _quota;
+
+        protected override bool IsCounted { get; } = node._countsDefault;
+
+        public override void Close()
+        {
+        }
+
         // A repair may reserve memory that the default space uses already, which must not make that space full.
-        private long AboveUse(long quota, bool hasServed)
+        protected override long Adjust(long quota, bool hasServed)
         {
             if (quota != _quota.Given || !_quota.HasServed)
                 _quota = (quota, Bytes > quota ? Bytes + MinDefaultQuota : quota, hasServed);

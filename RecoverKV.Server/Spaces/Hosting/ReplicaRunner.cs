@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
@@ -38,7 +39,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     /// <summary>Whether it has failed at least once.</summary>
     public bool HasFailed { get; private set; }
 
-    public SpaceRecord Record => host.RecordOf(id);
+    public SpaceRecord Record => host.Catalogue.RecordOf(id);
 
     private bool IsNodeBusy => SpaceQueue.Shared.IsLong || host.Campaigns.IsReached(Stopwatch.GetElapsedTime(0));
 
@@ -114,8 +115,10 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             var founders = space.Founders();
             var settings = host.Settings.ForSpace(
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
-            replica = new HostedSpace(host, new NodeStore(settings), logger);
-            await replica.StartAsync(new NodeHost { Space = replica, ServesEtcd = settings.Etcd.Enabled }, null, stop);
+            replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), logger);
+            var runtime = SpaceRuntime.OfAdditional(message => Send(message, settings.Memory.PeerLink), host.Campaigns);
+            await replica.StartAsync(
+                new NodeHost { Space = replica, Runtime = runtime, ServesEtcd = settings.Etcd.Enabled }, null, stop);
             replica.Node.MembershipChanged += _ => Wakeup.Signal();
             _ = replica.Node.Completion.ContinueWith(_ => Wakeup.Signal(), TaskScheduler.Default);
             return replica;
@@ -129,6 +132,12 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         {
             host.Starts.Release();
         }
+    }
+
+    private void Send(PeerEnvelope message, long maxBytes)
+    {
+        // Not the view's address, which changes only with a quorum.
+        if (host.Catalogue.Find(message.Header.To.Name) is { } peer) host.Links.Send(peer, id, message, maxBytes);
     }
 
     private IReadOnlyList<string> EtcdUrls()

@@ -26,8 +26,10 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     private readonly NodeCalls _calls;
     private readonly NodeLogger _log;
     private readonly Task _running;
-    private volatile SpaceRecord _defaultRecord;
     private volatile Rebuilds? _rebuilds;
+
+    // A quota of 0 stands for the configured one.
+    private volatile SpaceRecord _defaultRecord;
 
     public SpaceHost(NodeStore node, NodeLogger log)
     {
@@ -37,8 +39,10 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         Memory = new NodeMemory(node.Settings, log.For("spaces"));
         Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
         Sweeper = new KeptSweeper(this, log.For("spaces"));
-        (DefaultSpace, Root) = (new HostedSpace(this, node, log), new PoolRoot(node));
-        _defaultRecord = new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [Self]);
+        _defaultRecord =
+            new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [node.Settings.Self.Node.Name]);
+        DefaultSpace = new HostedSpace(this, () => _defaultRecord, node, Memory.OpenDefault(), log);
+        Root = new PoolRoot(node);
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
             new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
@@ -126,10 +130,6 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     /// <summary>The running replica of a space; null if there is none.</summary>
     public HostedSpace? Find(Guid space) =>
         space == Guid.Empty ? DefaultSpace : _runners.TryGetValue(space, out var entry) ? entry.Runner.Replica : null;
-
-    /// <summary>The record of a hosted space. That of the default space has a quota of 0 for the configured
-    /// one.</summary>
-    public SpaceRecord RecordOf(Guid space) => space == Guid.Empty ? _defaultRecord : Catalogue.RecordOf(space);
 
     /// <summary>Whether the replica of a space is running, starting or stopping.</summary>
     public bool Runs(Guid space) => _runners.TryGetValue(space, out var entry) && !entry.Run.IsCompleted;

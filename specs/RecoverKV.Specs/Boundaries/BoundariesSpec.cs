@@ -25,7 +25,8 @@ public sealed partial class BoundariesSpec
             ("Storage", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration"),
             ("Network", "Common Schema Logs Threading Monitoring Protocol Configuration Storage"),
             ("Access", "Logs Monitoring State Configuration Network"),
-            ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Storage Network Access"),
+            ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Timers Storage Network "
+                + "Access"),
             ("Listener", "Logs Threading Monitoring Protocol Configuration Network Access Gateway"),
             ("Sequencing", "Primitives Logs Monitoring Protocol Serialization Configuration Timers Access Gateway"),
             ("Replica", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration "

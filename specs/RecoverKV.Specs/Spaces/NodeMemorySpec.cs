@@ -26,7 +26,7 @@ public sealed class NodeMemorySpec
     public void Quotas_that_fit_are_allowed_in_full()
     {
         var node = Node();
-        var (a, b) = (node.Open(false), node.Open(false));
+        var (a, b) = (node.Open(), node.Open());
         Assert.Equal([96, 96, 96], [Allowed(a, 96, 96), Allowed(b, 0, 96), Allowed(b, 95, 96)]);
     }
 
@@ -34,7 +34,7 @@ public sealed class NodeMemorySpec
     public void A_shortage_holds_each_space_to_its_size_until_memory_is_freed()
     {
         var node = Node();
-        var (steady, growing) = (node.Open(false), node.Open(false));
+        var (steady, growing) = (node.Open(), node.Open());
         Allowed(steady, 100);
         Allowed(growing, 91);
         Assert.Equal([93, 102, 102], [Allowed(growing, 94), Allowed(steady, 100), Allowed(steady, 101)]);
@@ -47,8 +47,8 @@ public sealed class NodeMemorySpec
     public void What_a_replica_loads_is_not_growth()
     {
         var node = Node();
-        Allowed(node.Open(false), 200, 200);
-        var starting = node.Open(false);
+        Allowed(node.Open(), 200, 200);
+        var starting = node.Open();
         starting.Update(0, 150 * MiB, hasServed: false);
         Assert.Equal([12, 12], [Allowed(starting, 10), Allowed(starting, 11)]);
     }
@@ -58,8 +58,8 @@ public sealed class NodeMemorySpec
     {
         var node = Node();
         Assert.Equal(200 * MiB, node.DefaultQuotaBeside([new(default, "a", SpacePhase.Open, 300 * MiB, [])]));
-        var first = node.Open(isDefault: true);
-        node.Open(false);
+        var first = node.OpenDefault();
+        node.Open();
         Assert.Equal([100, 66, 66], [Allowed(first, 50, 100), Allowed(first, 50, 16), Allowed(first, 66, 16)]);
     }
 
