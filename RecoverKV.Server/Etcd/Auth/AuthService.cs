@@ -27,7 +27,8 @@ internal sealed class AuthService(Backend backend)
         Caller caller, Api.AuthenticateRequest request, CancellationToken cancellation)
     {
         var token = await backend.Logins.LoginAsync(request.Name, request.Password, caller.Origin, cancellation);
-        return new() { Header = await backend.HeaderAsync(cancellation), Token = token };
+        var revision = await backend.Itself.RevisionAsync(ReadConsistency.Stale, cancellation);
+        return new() { Header = backend.Header(revision), Token = token };
     }
 
     public async Task<Api.AuthUserAddResponse> AddUserAsync(
