@@ -94,7 +94,8 @@ public sealed partial class RecoverKvClient
     public IAsyncEnumerable<KeyValue> ObserveAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return new BatchedEnumerable<KeyValue>(Leaders.OfAsync(this, name, cancellationToken), cancellationToken);
+        var leaders = new NativeLockQueue(this, name).LeadersAsync(cancellationToken);
+        return new BatchedEnumerable<KeyValue>(leaders, cancellationToken);
     }
 
     /// <summary>
@@ -107,32 +108,26 @@ public sealed partial class RecoverKvClient
             var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
             while (await RangeAsync(query, cancellationToken: cancellationToken).ConfigureAwait(false)
                 is { Items.Count: > 0 } found)
-                await DeletedAsync(key, found.Revision, null, cancellationToken).ConfigureAwait(false);
+                await ChangeAfterAsync(query.Range, found.Revision, withoutPuts: true, cancellationToken)
+                    .ConfigureAwait(false);
         });
 
-    /// <summary>Waits until a key is deleted that was there in a revision; false if history has gone by: look
-    /// again.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="revision">The revision.</param>
-    /// <param name="put">Told of each put meanwhile; null: they do not matter.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    internal async Task<bool> DeletedAsync(
-        Key key, long revision, Func<KeyValue, Task>? put, CancellationToken cancellation)
+    /// <summary>Waits for the next revision that changes a range, and returns its last change there; null if the key
+    /// history no longer reaches back that far.</summary>
+    internal async Task<KeyValue?> ChangeAfterAsync(
+        KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation)
     {
-        var options = new WatchOptions { FromRevision = revision + 1, WithoutPuts = put is null };
+        var options = new WatchOptions { FromRevision = revision + 1, WithoutPuts = withoutPuts };
         try
         {
-            await foreach (var change in WatchAsync(KeyRange.Only(key), options, cancellation).ConfigureAwait(false))
-            {
-                if (change.Kind == WatchEventKind.Delete) return true;
-                if (put is not null) await put(change.Item).ConfigureAwait(false);
-            }
+            await foreach (var change in WatchAsync(range, options, cancellation).ConfigureAwait(false))
+                if (change.IsLast) return change.Item;
         }
         catch (CompactedException)
         {
-            // Whether it is there now, only a read tells.
+            // Only a read tells what is there now.
         }
 
-        return false;
+        return null;
     }
 }

@@ -1,30 +1,20 @@
-using System.Buffers;
 using System.Globalization;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Coordination;
 
-/// <summary>
-/// A position in the queue of a lock or an election. Its key is the name, a slash and the id of its lease in 16
-/// hexadecimal digits. The waiter whose key was created first is the holder. Each waiter watches only its predecessor,
-/// so a release wakes one of them.
-/// </summary>
+/// <summary>A client's position in a <see cref="LockQueue"/>, with the lease that it keeps alive for it.</summary>
 internal sealed class LockWaiter
 {
-    private const int Digits = 16;
-    private static readonly SearchValues<byte> Hexadecimal = SearchValues.Create("0123456789abcdef"u8);
     private static readonly TimeSpan MaxFarewell = TimeSpan.FromSeconds(1);
 
     private readonly RecoverKvClient _client;
     private readonly string _name;
     private volatile AccessDeniedException? _refusal;
 
-    private LockWaiter(RecoverKvClient client, string name, Lease lease, long token)
-    {
-        (_client, _name, Lease, Token) = (client, name, lease, token);
-        Key = KeyOf(name, lease.Id);
-    }
+    private LockWaiter(RecoverKvClient client, string name, string key, Lease lease, long token) =>
+        (_client, _name, Key, Lease, Token) = (client, name, key, lease, token);
 
     internal string Key { get; }
 
@@ -42,16 +32,17 @@ internal sealed class LockWaiter
             .ConfigureAwait(false);
         try
         {
-            var key = KeyOf(name, lease.Id);
+            var queue = new NativeLockQueue(client, name);
+            var key = queue.KeyOf(lease.Id);
             var made = await client.Transaction()
                 .If(Condition.Absent(key))
                 .Then(Operation.Put(key, value, lease.Id))
                 .CommitAsync(cancellation).ConfigureAwait(false);
             if (!made.Succeeded)
                 throw new NotDoneException($"Cannot join the queue: the key \"{key}\" already exists.");
-            var waiter = new LockWaiter(client, name, lease, made.Revision);
+            var waiter = new LockWaiter(client, name, key, lease, made.Revision);
             _ = waiter.LoseWithKeyAsync();
-            await waiter.TurnAsync(options.Wait, isElection, cancellation).ConfigureAwait(false);
+            await waiter.TurnAsync(queue, options.Wait, isElection, cancellation).ConfigureAwait(false);
             return lease.Ended.IsCancellationRequested ? throw waiter.Ended() : waiter;
         }
         catch
@@ -69,22 +60,6 @@ internal sealed class LockWaiter
     /// <summary>The condition that a key is still the one that was created at the revision of the token.</summary>
     internal static Condition Owns(string key, long token) =>
         new(KeyRange.Only(key), ConditionTarget.CreateRevision, Comparison.Equal, token);
-
-    /// <summary>The places of a name among what its prefix has. Other keys may be there, too, and names that go on
-    /// behind a slash. A place counts also while somebody has put its key without its lease. etcd's clients write
-    /// the lease's id without leading zeros.</summary>
-    internal static IEnumerable<KeyValue> Of(string name, IEnumerable<KeyValue> items)
-    {
-        var prefix = Prefix(name).Length;
-        return items.Where(i => i.Key.Length == prefix + Digits
-            ? !i.Key.Bytes.Span[prefix..].ContainsAnyExcept(Hexadecimal)
-            : i.Lease > 0 && i.Key == $"{name}/{i.Lease:x}");
-    }
-
-    /// <summary>With what the keys of a name begin.</summary>
-    internal static Key Prefix(string name) => $"{name}/";
-
-    private static string KeyOf(string name, long lease) => $"{name}/{lease:x16}";
 
     /// <summary>Whoever deletes the key, or revokes the lease, takes the place away: that is told at once, not when the
     /// lease is kept alive next.</summary>
@@ -107,16 +82,16 @@ internal sealed class LockWaiter
     {
         try
         {
-            for (var revision = Token;
-                !await _client.DeletedAsync(Key, revision, HoldAsync, Lease.Ended).ConfigureAwait(false);)
+            for (var revision = Token; ;)
             {
-                var found = await FindAsync(Lease.Ended).ConfigureAwait(false);
-                if (found.Items is not [var item] || item.CreateRevision != Token) return true;
+                var item = await _client.ChangeAfterAsync(KeyRange.Only(Key), revision, withoutPuts: false, Lease.Ended)
+                    .ConfigureAwait(false);
+                var found = item is null ? await FindAsync(Lease.Ended).ConfigureAwait(false) : null;
+                if (found is { Items: [var current] }) item = current;
+                if (item is null || item.Version == 0 || item.CreateRevision != Token) return true;
                 await HoldAsync(item).ConfigureAwait(false);
-                revision = found.Revision;
+                revision = found?.Revision ?? item.ModRevision;
             }
-
-            return true;
         }
         catch (AccessDeniedException e)
         {
@@ -163,19 +138,13 @@ internal sealed class LockWaiter
         }
     }
 
-    private async Task TurnAsync(TimeSpan? wait, bool isElection, CancellationToken cancellation)
+    private async Task TurnAsync(LockQueue queue, TimeSpan? wait, bool isElection, CancellationToken cancellation)
     {
-        var before = await BeforeAsync(cancellation).ConfigureAwait(false);
-        if (before is null) return;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Lease.Ended);
         using var timer = wait is { } limit ? _client.Loop.CancelAfter(end, limit) : null;
         try
         {
-            while (before is var (key, revision))
-            {
-                await _client.DeletedAsync(key, revision, null, end.Token).ConfigureAwait(false);
-                before = await BeforeAsync(end.Token).ConfigureAwait(false);
-            }
+            if (await queue.TurnAsync(Token, cancellation, end.Token).ConfigureAwait(false) is null) throw Ended();
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -186,21 +155,6 @@ internal sealed class LockWaiter
     private TakenException Taken(TimeSpan waited, bool isElection) => new(
         string.Create(CultureInfo.InvariantCulture, $"Timed out after {waited.TotalSeconds:0.###} s: ")
         + (isElection ? $"election \"{_name}\" has another leader." : $"lock \"{_name}\" is held by another client."));
-
-    /// <summary>Who is next before this one, and in which revision; null: it is this one's turn.</summary>
-    private async Task<(Key Key, long Revision)?> BeforeAsync(CancellationToken cancellation)
-    {
-        var query = new RangeQuery
-        {
-            Range = KeyRange.Prefix(Prefix(_name)),
-            KeysOnly = true,
-            MaxCreateRevision = Token,
-        };
-        var queue = await _client.RangeAsync(query, cancellationToken: cancellation).ConfigureAwait(false);
-        var places = Of(_name, queue.Items).OrderByDescending(i => i.CreateRevision).Take(2).ToList();
-        if (places is not [{ } own, ..] || own.CreateRevision != Token) throw Ended();
-        return places is [_, var before] ? (before.Key, queue.Revision) : null;
-    }
 
     private RecoverKvException Ended() => _client.IsDisposed
         ? new NotDoneException($"Stopped waiting for \"{_name}\": the client was closed.")

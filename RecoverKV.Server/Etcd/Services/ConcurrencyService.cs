@@ -1,22 +1,15 @@
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Etcd;
 
-/// <summary>
-/// etcd's Lock and Election services. Each contender has the key NAME/LEASE, with its lease id in hexadecimal, and the
-/// oldest key wins. etcd's client libraries use the same keys, so they and these services exclude each other.
-/// Thread-safe.
-/// </summary>
+/// <summary>etcd's Lock and Election services. Thread-safe.</summary>
 internal sealed class ConcurrencyService(Backend backend, RangeReader reader, KvService kv, LeaseService leases)
 {
     // The TTL of the lease that a contender gets if it names none.
     private const long DefaultSeconds = 60;
-
-    private const long MaxCutOffMilliseconds = 2000;
 
     public async Task<Api.LockResponse> LockAsync(
         Caller caller, Api.LockRequest request, CancellationToken cancellation)
@@ -56,7 +49,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     public async Task<Api.LeaderResponse> LeaderAsync(
         Caller caller, Api.LeaderRequest request, CancellationToken cancellation)
     {
-        var (oldest, revision) = await FirstAsync(caller, Contenders(request.Name), cancellation);
+        var (oldest, revision) = await QueueOf(caller, request.Name).HolderAsync(0, cancellation);
         return oldest is null ? throw Failure("election: no leader") : Leader(oldest, revision);
     }
 
@@ -64,14 +57,8 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     public async Task ObserveAsync(
         Caller caller, Api.LeaderRequest request, Func<Api.LeaderResponse, Task> send, CancellationToken cancellation)
     {
-        var contenders = Contenders(request.Name);
-        for (long reported = 0, at = 0; ;)
-        {
-            var (oldest, revision) = await FirstAsync(caller, contenders with { Revision = at }, cancellation);
-            if (oldest is not null && oldest.ModRevision != reported) await send(Leader(oldest, revision));
-            reported = oldest?.ModRevision ?? 0;
-            at = await ChangeAfterAsync(caller, contenders.Range, revision, cancellation);
-        }
+        await foreach (var (leader, revision) in QueueOf(caller, request.Name).ObserveAsync(cancellation))
+            await send(Leader(leader, revision));
     }
 
     private static RpcException Failure(string message) => EtcdErrors.Other(StatusCode.Unknown, message);
@@ -79,12 +66,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     private static Api.LeaderKey Required(Api.LeaderKey? leader) =>
         leader ?? throw Failure("\"leader\" field must be provided");
 
-    private static RangeQuery Contenders(ByteString name) => new()
-    {
-        Range = KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']),
-        SortBy = SortTarget.CreateRevision,
-        Limit = 1,
-    };
+    private EtcdLockQueue QueueOf(Caller caller, ByteString name) => new(backend, reader, caller, name);
 
     private Api.LeaderResponse Leader(KeyValue item, long revision) =>
         new() { Header = backend.Header(revision), Kv = Responses.KeyValue(item) };
@@ -103,18 +85,8 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation, backend.Stopping);
         try
         {
-            var newest = Contenders(
-                name) with
-            { Descending = true, KeysOnly = true, MaxCreateRevision = created, Limit = 2 };
-            while (true)
-            {
-                var (found, revision) =
-                    await reader.ReadAsync(caller, newest, ReadConsistency.Linearizable, cancellation);
-                if (found.Items is not [var first, ..] || first.CreateRevision != created)
-                    throw Failure("mutex: session is expired");
-                if (found.Items is not [_, var predecessor]) return (backend.Header(revision), own);
-                await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, waiting.Token);
-            }
+            var revision = await QueueOf(caller, name).TurnAsync(created, cancellation, waiting.Token);
+            return (backend.Header(revision ?? throw Failure("mutex: session is expired")), own);
         }
         catch (Exception e) when (e is OperationCanceledException or RpcException)
         {
@@ -172,70 +144,5 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
             CreateRevision = leader.Rev,
         };
         return kv.TxnAsync(caller, new Api.TxnRequest { Compare = { isSame }, Success = { operation } }, cancellation);
-    }
-
-    private async Task<(KeyValue? Item, long Revision)> FirstAsync(
-        Caller caller, RangeQuery query, CancellationToken cancellation)
-    {
-        var (found, revision) = await reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation);
-        return (found.Items is [var first] ? first : null, revision);
-    }
-
-    // The revision of the next change in the range; 0 if the history no longer reaches back that far.
-    private async Task<long> ChangeAfterAsync(
-        Caller caller, KeyRange range, long revision, CancellationToken cancellation)
-    {
-        var create = new Api.WatchCreateRequest
-        {
-            Key = Responses.Bytes(range.From),
-            RangeEnd = Responses.Bytes(range.To!.Value),
-            StartRevision = revision + 1,
-        };
-        for (long? cutOffAt = null; ;)
-        {
-            try
-            {
-                return await FirstChangeAsync(caller, create, cancellation);
-            }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
-                && !backend.Removed.IsCancellationRequested)
-            {
-                // A contender keeps its place through an election. A node that is cut off would never tell it its turn.
-                if (backend.IsFollowing) cutOffAt = null;
-                else if (Environment.TickCount64 - (cutOffAt ??= Environment.TickCount64) > MaxCutOffMilliseconds)
-                    throw backend.Unavailable;
-                await Task.Delay(5 * Backend.RetryPause, cancellation);
-            }
-        }
-    }
-
-    private async Task<long> FirstChangeAsync(
-        Caller caller, Api.WatchCreateRequest create, CancellationToken cancellation)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Api.WatchResponse? last = null;
-        using var session = new WatchSession(backend, caller, response =>
-        {
-            if (last is not null || response is { Canceled: false, Events.Count: 0 }) return Task.CompletedTask;
-            last = response;
-            return end.CancelAsync();
-        });
-        try
-        {
-            await session.RunAsync(RequestsAsync(), end.Token);
-        }
-        catch (OperationCanceledException) when (last is not null)
-        {
-            // It has what it waited for.
-        }
-
-        // After a refusal the caller reads again, and fails with the reason. The pause is for a node without space.
-        if (last!.CancelReason.Length > 0) await Task.Delay(5 * Backend.RetryPause, cancellation);
-        return last.Events is [var first, ..] ? first.Kv.ModRevision : 0;
-
-        async IAsyncEnumerable<Api.WatchRequest> RequestsAsync()
-        {
-            yield return new() { CreateRequest = create };
-        }
     }
 }

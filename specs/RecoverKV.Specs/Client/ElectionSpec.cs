@@ -67,6 +67,45 @@ public sealed class ElectionSpec
         Assert.Equal(("uno", leader.Token), await NextAsync(leaders));
     }
 
+    [Fact]
+    public async Task An_observer_that_lags_sees_every_value_and_every_leader()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        var first = await client.CampaignAsync("e", "one");
+        await using var leaders = client.ObserveAsync("e").GetAsyncEnumerator();
+        Assert.Equal(("one", first.Token), await NextAsync(leaders));
+
+        await first.ProclaimAsync("uno");
+        await first.DisposeAsync();
+        var second = await client.CampaignAsync("e", "two");
+        await second.DisposeAsync();
+        await using var third = await client.CampaignAsync("e", "three");
+
+        Assert.Equal(("uno", first.Token), await NextAsync(leaders));
+        Assert.Equal(("two", second.Token), await NextAsync(leaders));
+        Assert.Equal(("three", third.Token), await NextAsync(leaders));
+    }
+
+    [Fact]
+    public async Task An_observer_outlasts_an_outage_that_is_longer_than_the_deadline()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync(deadlineSeconds: 2);
+        await using var leader = await client.CampaignAsync("e", "one");
+        await using var leaders = client.ObserveAsync("e").GetAsyncEnumerator();
+        Assert.Equal(("one", leader.Token), await NextAsync(leaders));
+        await leader.ProclaimAsync("uno");
+        cluster.Intercept = (_, message, _) => message is ScanRequest;
+
+        var next = NextAsync(leaders);
+        for (var calls = 0; calls < 2; calls++)
+            await Assert.ThrowsAsync<NotDoneException>(() => client.RangeAsync(KeyRange.All));
+        cluster.Intercept = (_, _, _) => false;
+
+        Assert.Equal(("uno", leader.Token), await next);
+    }
+
     private static async Task<(string Value, long Token)> NextAsync(IAsyncEnumerator<KeyValue> leaders)
     {
         Assert.True(await leaders.MoveNextAsync());

@@ -1,0 +1,79 @@
+using Google.Protobuf;
+using Grpc.Core;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Coordination;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>A <see cref="LockQueue"/> as a caller of etcd's API reads it from this node's replica. As in etcd, every
+/// key with its prefix is a contender.</summary>
+internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller caller, ByteString name)
+    : LockQueue((byte[])[.. name.Span, (byte)'/'])
+{
+    private const long MaxCutOffMilliseconds = 2000;
+
+    protected override async Task<(IReadOnlyList<KeyValue> Found, long Revision)> ReadAsync(
+        RangeQuery query, CancellationToken cancellation)
+    {
+        var (found, revision) = await reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation);
+        return (found.Items, revision);
+    }
+
+    protected override async Task<long> ChangeAfterAsync(
+        KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation)
+    {
+        var create = new Api.WatchCreateRequest
+        {
+            Key = Responses.Bytes(range.From),
+            RangeEnd = Responses.Bytes(range.To!.Value),
+            StartRevision = revision + 1,
+        };
+        if (withoutPuts) create.Filters.Add(Api.WatchCreateRequest.Types.FilterType.Noput);
+        for (long? cutOffAt = null; ;)
+        {
+            try
+            {
+                return await FirstChangeAsync(create, cancellation);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
+                && !backend.Removed.IsCancellationRequested)
+            {
+                // A contender keeps its place through an election. A node that is cut off would never tell it its turn.
+                if (backend.IsFollowing) cutOffAt = null;
+                else if (Environment.TickCount64 - (cutOffAt ??= Environment.TickCount64) > MaxCutOffMilliseconds)
+                    throw backend.Unavailable;
+                await Task.Delay(5 * Backend.RetryPause, cancellation);
+            }
+        }
+    }
+
+    private async Task<long> FirstChangeAsync(Api.WatchCreateRequest create, CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Api.WatchResponse? last = null;
+        using var session = new WatchSession(backend, caller, response =>
+        {
+            if (last is not null || response is { Canceled: false, Events.Count: 0 }) return Task.CompletedTask;
+            last = response;
+            return end.CancelAsync();
+        });
+        try
+        {
+            await session.RunAsync(RequestsAsync(), end.Token);
+        }
+        catch (OperationCanceledException) when (last is not null)
+        {
+            // It has what it waited for.
+        }
+
+        // After a refusal the caller reads again, and fails with the reason. The pause is for a node without space.
+        if (last!.CancelReason.Length > 0) await Task.Delay(5 * Backend.RetryPause, cancellation);
+        return last.Events is [var first, ..] ? first.Kv.ModRevision : 0;
+
+        async IAsyncEnumerable<Api.WatchRequest> RequestsAsync()
+        {
+            yield return new() { CreateRequest = create };
+        }
+    }
+}
