@@ -30,7 +30,7 @@ internal sealed class ClientSource : IAsyncDisposable
     {
         (_contactPoints, _followsNewCluster, _isOnDemand) = (contactPoints, followsNewCluster, onDemand);
         _options = options with { DefersLoginFailure = true };
-        if (options.Home is null && !onDemand) _connected = ConnectAsync();
+        if (options.OwnNode is null && !onDemand) _connected = ConnectAsync();
     }
 
     /// <summary>Provides a client that its owner has connected and will dispose.</summary>

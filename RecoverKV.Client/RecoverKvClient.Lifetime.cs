@@ -27,7 +27,7 @@ public sealed partial class RecoverKvClient
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
     {
         (_options, _contacts, _candidates) = (options, contacts, contacts);
-        var local = options.Home;
+        var local = options.OwnNode;
         var idleSweep = TimeSpan.FromMilliseconds(local is null ? Timing.IdleSweep : Timing.FrontIdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
@@ -40,8 +40,7 @@ public sealed partial class RecoverKvClient
             Replaced = ConnectionReplaced,
             Redirected = Redirected,
             Space = options.SpaceOnWire,
-            IsFront = local is not null,
-            AddressOf = node => node == local?.Address ? local.Listener : null,
+            OwnNode = local,
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);

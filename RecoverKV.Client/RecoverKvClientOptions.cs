@@ -70,7 +70,7 @@ public sealed record RecoverKvClientOptions
     internal string? UserSetting { get; init; }
 
     /// <summary>The node whose front reads through this client; null for other clients.</summary>
-    internal HomeNode? Home { get; init; }
+    internal IOwnNode? OwnNode { get; init; }
 
     /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
     internal IClusterListener? Listener { get; init; }

@@ -17,6 +17,10 @@ internal sealed record ContactPoint(string Host, int Port)
             : throw new ArgumentException("At least one contact point (host:port) is required.");
     }
 
+    /// <summary>The valid addresses of a <see cref="HandshakeResponse.Redirect"/>.</summary>
+    internal static ContactPoint[] ParseRedirect(string list) =>
+        [.. list.Split(',').Select(TryParse).OfType<ContactPoint>()];
+
     /// <summary>Reads "host:port"; null if the text has another form.</summary>
     internal static ContactPoint? TryParse(string? text)
     {

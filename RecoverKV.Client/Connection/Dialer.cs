@@ -17,17 +17,16 @@ internal static class Dialer
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
     internal static async Task<FrameLink> ConnectAsync(
         ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false, ILogin? login = null,
-        string space = "", Action<ContactPoint[]>? redirected = null, ContactPoint? at = null,
-        CancellationToken cancellation = default)
+        string space = "", Action<ContactPoint[]>? redirected = null, CancellationToken cancellation = default)
     {
         var handshake = new HandshakeRequest(Role.Client, IsFront: isFront, Space: space);
         await loop.YieldAsync().ConfigureAwait(false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var timer = loop.CancelAfter(limit, TimeSpan.FromMilliseconds(Timing.Connect));
-        var tcp = await PolledConnector.ConnectAsync(at ?? node, loop, limit.Token).ConfigureAwait(false);
+        var tcp = await PolledConnector.ConnectAsync(node, loop, limit.Token).ConfigureAwait(false);
         try
         {
-            var stream = await SecureAsync(tcp, node, tls, at is not null, limit.Token).ConfigureAwait(false);
+            var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
             var nonce = await HandshakeAsync(stream, incoming, handshake, redirected, limit.Token)
                 .ConfigureAwait(false);
@@ -106,13 +105,12 @@ internal static class Dialer
             { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
             _ => NotANode,
         };
-        if (decoded is { Redirect.Length: > 0 })
-            redirected?.Invoke([.. decoded.Redirect.Split(',').Select(ContactPoint.TryParse).OfType<ContactPoint>()]);
+        if (decoded is { Redirect.Length: > 0 }) redirected?.Invoke(ContactPoint.ParseRedirect(decoded.Redirect));
         return failure is null ? decoded!.Nonce : throw new IOException(failure);
     }
 
     private static async Task<Stream> SecureAsync(
-        Stream stream, ContactPoint node, TlsOptions? tls, bool isOwn, CancellationToken limit)
+        Stream stream, ContactPoint node, TlsOptions? tls, CancellationToken limit)
     {
         if (tls is null) return stream;
         var host = Hosts.Bare(node.Host);
@@ -135,7 +133,7 @@ internal static class Dialer
         }
 
         using var shown = secured.Certificate;
-        var objection = secured.Objection ?? (isOwn ? null : Credentials.WhyNotHost(shown!, host));
+        var objection = secured.Objection ?? Credentials.WhyNotHost(shown!, host);
         if (objection is null) return secured.Stream;
         await secured.Stream.DisposeAsync().ConfigureAwait(false);
         throw new IOException($"{node} is not trusted: {objection}");

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Connection;
 
@@ -23,8 +22,8 @@ internal sealed class NodeConnection
     private readonly List<IClientMessage> _waiting = [];
 
     // Replaced connections, each with the timer that closes it.
-    private readonly Dictionary<FrameLink, IDisposable> _retired = [];
-    private FrameLink? _link;
+    private readonly Dictionary<INodeLink, IDisposable> _retired = [];
+    private INodeLink? _link;
     private long _connectedAt;
     private long _retryAt;
 
@@ -45,7 +44,7 @@ internal sealed class NodeConnection
     /// <summary>Returns false if the connection has been closed for good.</summary>
     internal bool TrySend(IClientMessage message)
     {
-        FrameLink? link;
+        INodeLink? link;
         lock (_gate)
         {
             if (_closed) return false;
@@ -54,7 +53,7 @@ internal sealed class NodeConnection
             else if (_askedAt == 0 && IsAnswered(message)) _askedAt = _sentAt;
         }
 
-        if (link is not null) Write(link, message);
+        if (link is not null) link.Send(message);
         else ConnectIfDue();
         return true;
     }
@@ -66,7 +65,7 @@ internal sealed class NodeConnection
     internal void Sweep(long now)
     {
         ConnectIfDue();
-        FrameLink? link;
+        INodeLink? link;
         lock (_gate)
         {
             link = _link;
@@ -91,8 +90,8 @@ internal sealed class NodeConnection
 
     internal void Close()
     {
-        FrameLink? link;
-        FrameLink[] retired;
+        INodeLink? link;
+        INodeLink[] retired;
         lock (_gate)
         {
             _closed = true;
@@ -105,20 +104,14 @@ internal sealed class NodeConnection
         foreach (var old in retired) old.End();
     }
 
-    private void Received(FrameLink link, byte[] frame)
+    internal void StillComing(INodeLink link)
+    {
+        if (Heard(link, answers: false)) _owner.StillComing(Node);
+    }
+
+    internal void Received(INodeLink link, IClientMessage message)
     {
         var isCurrent = Heard(link, answers: true);
-        IClientMessage message;
-        try
-        {
-            message = ClientCodec.Decode(frame);
-        }
-        catch (FormatException)
-        {
-            // Not worth the connection: the next message may be a good one.
-            return;
-        }
-
         if (isCurrent && !(_owner.Login is { } login && Refusals.NeedsLogin(message) && login.MayRetry))
         {
             _owner.Received(message, Node);
@@ -129,7 +122,7 @@ internal sealed class NodeConnection
         if (message is WriteReplies replies) _owner.Received(Refusals.ForRetry(replies), Node);
     }
 
-    private void Retire(FrameLink link)
+    private void Retire(INodeLink link)
     {
         lock (_gate)
         {
@@ -144,7 +137,7 @@ internal sealed class NodeConnection
         _owner.Replaced(Node);
     }
 
-    private void Ended(FrameLink link)
+    internal void Ended(INodeLink link)
     {
         lock (_gate)
         {
@@ -163,7 +156,7 @@ internal sealed class NodeConnection
     }
 
     /// <summary>Returns false for a connection that has been replaced.</summary>
-    private bool Heard(FrameLink link, bool answers)
+    internal bool Heard(INodeLink link, bool answers)
     {
         lock (_gate)
         {
@@ -187,13 +180,15 @@ internal sealed class NodeConnection
 
     private async Task ConnectAsync()
     {
-        FrameLink? link = null;
+        INodeLink? link = null;
         string? failure = null;
         try
         {
-            link = await Dialer.ConnectAsync(
-                Node, _owner.Loop, _owner.Tls, _owner.IsFront, _owner.Login, _owner.Space, _owner.Redirected,
-                _owner.AddressOf?.Invoke(Node), _closing.Token).ConfigureAwait(false);
+            link = _owner.OwnNode is { } own && own.Address == Node
+                ? own.Connect(_owner.Loop, _owner.Redirected)
+                : new SocketLink(await Dialer.ConnectAsync(
+                    Node, _owner.Loop, _owner.Tls, isFront: _owner.OwnNode is not null, _owner.Login, _owner.Space,
+                    _owner.Redirected, _closing.Token).ConfigureAwait(false));
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)
@@ -224,25 +219,10 @@ internal sealed class NodeConnection
         }
         else
         {
-            link!.Start(new Listener(this, link));
-            foreach (var message in waiting) Write(link, message);
+            link!.Start(this);
+            foreach (var message in waiting) link.Send(message);
         }
     }
 
     private static bool IsAnswered(IClientMessage message) => message is not CancelWatch;
-
-    private static void Write(FrameLink link, IClientMessage message) =>
-        link.Write(ClientCodec.Head(message), ClientCodec.Encode(message).Memory);
-
-    private sealed class Listener(NodeConnection connection, FrameLink link) : ILinkListener
-    {
-        public void Received(byte[] frame) => connection.Received(link, frame);
-
-        public void StillComing()
-        {
-            if (connection.Heard(link, answers: false)) connection._owner.StillComing(connection.Node);
-        }
-
-        public void Ended() => connection.Ended(link);
-    }
 }

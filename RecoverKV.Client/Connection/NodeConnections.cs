@@ -26,11 +26,8 @@ internal sealed class NodeConnections(
     /// <inheritdoc cref="HandshakeRequest.Space"/>
     internal string Space { get; init; } = "";
 
-    /// <inheritdoc cref="HandshakeRequest.IsFront"/>
-    internal bool IsFront { get; init; }
-
-    /// <summary>The local listener of a node; null for one in another process.</summary>
-    internal Func<ContactPoint, ContactPoint?>? AddressOf { get; init; }
+    /// <inheritdoc cref="RecoverKvClientOptions.OwnNode"/>
+    internal IOwnNode? OwnNode { get; init; }
 
     /// <summary>Logs in on each new connection; null if the client has no credentials.</summary>
     internal ILogin? Login { get; init; }

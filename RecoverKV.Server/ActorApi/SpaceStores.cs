@@ -1,10 +1,10 @@
 using Akka.Actor;
 using RecoverKV.Actors.Gateway;
-using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
@@ -29,7 +29,9 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private SpaceHost? Host => node.Current is { } run ? (NodeHost.Of(run.System).Spaces as KeySpaces)?.Host : null;
+    private KeySpaces? Spaces => node.Current is { } run ? NodeHost.Of(run.System).Spaces as KeySpaces : null;
+
+    private SpaceHost? Host => Spaces?.Host;
 
     public static Props PropsFor(NodeStore node, IActorRef defaultStore, RequestObserver observer) =>
         Props.Create(() => new SpaceStores(node, defaultStore, observer));
@@ -82,18 +84,23 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
             return name == SpaceName.Default ? _stores.GetValueOrDefault(Guid.Empty, defaultStore) : null;
         if (_stores.TryGetValue(space.Id, out var running)) return running;
         var settings = node.Settings;
-        var options = EndpointSystem.ClientOptions with
-        {
-            Space = name,
-            Tls = settings.Tls.ForClient(),
-            Delegation = new Delegation(Principal.Named(settings.ActorApi.User), ClusterSecret.ForDelegation(settings)),
-        };
         var props = StoreActor.PropsFor(
-            () => new ClientSource([settings.Self.Endpoint], options, followsNewCluster: space.Id == Guid.Empty),
+            () => node.ClientOf(
+                Principal.Named(settings.ActorApi.User), EndpointSystem.ClientOptions with { Space = name },
+                followsNewCluster: name == SpaceName.Default, () => Locate(name)),
             EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer,
             () => EndpointSystem.ReplicaOf(Host?.Find(space.Id) is { Service: Service.Full } own ? own.Store : null));
         if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
         return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
+    }
+
+    // The same route as for a client at the node's port.
+    private OwnNode.Route Locate(string name)
+    {
+        var isDefault = name == SpaceName.Default;
+        var (_, refusal, redirect) = Spaces!.Route(new HandshakeRequest(Role.Client, Space: isDefault ? "" : name));
+        var replica = isDefault ? node : Host!.Resolve(name) is { } space ? Host.Find(space.Id)?.Store : null;
+        return refusal.Length > 0 ? new(null, refusal, redirect) : new(replica?.Current, Redirect: redirect);
     }
 
     private void StopDeleted()

@@ -6,9 +6,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Client;
-using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Web;
 
@@ -102,6 +100,15 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     public ClientSource ClientOf(Principal principal, RecoverKvClientOptions options) =>
         new([Settings.Self.Endpoint], OptionsOf(principal, options), followsNewCluster: true);
 
+    /// <summary>The same for any key space, of which this node need not have a replica.</summary>
+    /// <param name="principal">For whom the client acts.</param>
+    /// <param name="options">Names the space.</param>
+    /// <param name="followsNewCluster">Whether the client stays with the name when its store is replaced.</param>
+    /// <param name="locate">Finds the space for each new link.</param>
+    public ClientSource ClientOf(
+        Principal principal, RecoverKvClientOptions options, bool followsNewCluster, Func<OwnNode.Route> locate) =>
+        new([Settings.Self.Endpoint], OptionsOf(principal, options, locate), followsNewCluster);
+
     /// <summary>The node has started, or has started again.</summary>
     public void Attach(RecoverKvNode node)
     {
@@ -119,17 +126,16 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
         await Anonymous.DisposeAsync();
     }
 
-    private RecoverKvClientOptions OptionsOf(Principal principal, RecoverKvClientOptions options)
-    {
-        var host = Hosts.Bare(Settings.BindHost) is "0.0.0.0" or "::" ? "127.0.0.1" : Settings.BindHost;
-        return options with
+    // TLS and the delegation are for the other nodes.
+    private RecoverKvClientOptions OptionsOf(
+        Principal principal, RecoverKvClientOptions options, Func<OwnNode.Route>? locate = null) => options with
         {
             Tls = Settings.Tls.ForClient(),
-            Space = Settings.Space?.Name,
+            Space = options.Space ?? Settings.Space?.Name,
             Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
-            Home = new HomeNode(new(Settings.Self.Host, Settings.Self.Port), new(host, Settings.BindPort)),
+            OwnNode = new OwnNode(
+                new(Settings.Self.Host, Settings.Self.Port), principal, locate ?? (() => new(_current))),
         };
-    }
 
     private void CheckStanding()
     {

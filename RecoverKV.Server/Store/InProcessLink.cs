@@ -1,0 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Client.Connection;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
+
+namespace RecoverKV.Server.Store;
+
+/// <summary>The client library's link to the gateway of a node in its own process. It carries a principal, and ends
+/// with that run of the node, as a socket would. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
+internal sealed class InProcessLink : INodeLink
+{
+    // R14: watch events wait in the replica's history while the client's loop has this many messages to handle.
+    private const int MaxUndelivered = 8;
+
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private readonly RecoverKvNode _node;
+    private readonly EventLoop _loop;
+    private readonly LocalConnection _connection;
+    private NodeConnection? _owner;
+    private int _undelivered;
+
+    public InProcessLink(RecoverKvNode node, Principal principal, EventLoop loop)
+    {
+        (_node, _loop) = (node, loop);
+        _connection = node.Connect(principal, Deliver, () => Volatile.Read(ref _undelivered) < MaxUndelivered);
+    }
+
+    public void Start(NodeConnection owner)
+    {
+        _owner = owner;
+        _node.MembershipChanged += Deliver;
+        _ = _node.Completion.ContinueWith(
+            _ => Close(), _closed.Token, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
+    public void Send(IClientMessage message)
+    {
+        try
+        {
+            // The decoder enforces limits on which the replica relies, and the copy frees the caller's memory.
+            message = ClientCodec.Decode(ClientCodec.ManifestOf(message), ClientCodec.Encode(message).Memory);
+        }
+        catch (FormatException)
+        {
+            Close();
+        }
+
+        // A watch that followed the end of the connection would never be removed.
+        lock (_gate)
+        {
+            if (!_closed.IsCancellationRequested) _connection.Send(message);
+        }
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+        {
+            if (_closed.IsCancellationRequested) return;
+            _closed.Cancel();
+            _connection.Close();
+        }
+
+        _node.MembershipChanged -= Deliver;
+        _loop.Post(() => _owner?.Ended(this));
+    }
+
+    // Runs on the replica's executor.
+    private void Deliver(IClientMessage message)
+    {
+        if (_closed.IsCancellationRequested) return;
+        Interlocked.Increment(ref _undelivered);
+        _loop.Post(() =>
+        {
+            Interlocked.Decrement(ref _undelivered);
+            _owner!.Received(this, message);
+        });
+    }
+}
