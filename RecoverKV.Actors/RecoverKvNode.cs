@@ -56,7 +56,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
         Network = ListenerContext.Of(system)!;
-        Gateway = new OwnGateway(received => Connect(Principal.Node, received, static () => true));
+        Gateway = GatewayLink.Of(system);
         if (Runtime.Send is null)
         {
             Pool = new NodePool(system, () => owner.View, Gateway, folder.Cluster);
@@ -106,7 +106,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     internal ClientListener? Clients { get; }
 
     /// <summary>Sends requests as the node itself.</summary>
-    internal OwnGateway Gateway { get; }
+    internal GatewayLink Gateway { get; }
 
     /// <summary>What its connections use.</summary>
     internal ListenerContext Network { get; }

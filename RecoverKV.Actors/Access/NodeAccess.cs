@@ -20,15 +20,12 @@ internal sealed class NodeAccess : IExtension
     public const string PasswordsNeedTls = "this node accepts passwords from other machines only over TLS, unless "
         + "recoverkv.auth.passwords-without-tls = on";
 
-    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
-
     private static readonly Login NotEnabled = Login.Failed(LoginStatus.NotEnabled, "authentication is not enabled");
 
     private static readonly Login Unavailable = Login.Failed(
         LoginStatus.Unavailable, "this node cannot check the login now, because it is busy or not in sync");
 
     private readonly ExtendedActorSystem _system;
-    private readonly ListenerContext? _context;
     private readonly NodeMetrics _metrics;
     private readonly AuthSettings _settings;
     private readonly PasswordVerifier _passwords = new(Clock);
@@ -37,11 +34,12 @@ internal sealed class NodeAccess : IExtension
 
     private NodeAccess(ExtendedActorSystem system)
     {
-        (_system, _context, _metrics) = (system, ListenerContext.Of(system), NodeMetrics.Of(system));
-        _settings = _context?.Settings.Auth ?? AuthSettings.Default;
+        (_system, _metrics) = (system, NodeMetrics.Of(system));
+        var node = ListenerContext.Of(system)?.Settings;
+        _settings = node?.Auth ?? AuthSettings.Default;
         _tokens = new Tokens(_settings.TokenLifetime, TimeProvider.System)
         {
-            Scope = _context?.Settings.Space.TokenScope ?? [],
+            Scope = node?.Space.TokenScope ?? [],
         };
         Audit = new AuditLog(Logging.GetLogger(system, typeof(AuditLog)).Write, _metrics, Clock);
     }
@@ -140,17 +138,9 @@ internal sealed class NodeAccess : IExtension
 
     /// <summary>Waits until <see cref="State"/> has every change that has been acknowledged. Returns false if the
     /// replica cannot tell, because it does not serve reads.</summary>
-    public async Task<bool> RefreshAsync()
-    {
-        if (_context is not { Gateway: { IsCompletedSuccessfully: true } gateway }) return false;
-        var reply = new TaskCompletionSource<IClientMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var connection = new LocalConnection(
-            _system, await gateway.ConfigureAwait(false), Principal.Anonymous, message => reply.TrySetResult(message),
-            static () => true);
-        connection.Send(new AccessRequest(1, AccessQuestion.Status));
-        await ((Task)reply.Task.WaitAsync(RefreshTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return reply.Task is { IsCompleted: true, Result: AccessReply { Status: ReadStatus.Done } };
-    }
+    public async Task<bool> RefreshAsync() => await GatewayLink.Of(_system)
+        .AskAsync(Principal.Anonymous, new AccessRequest(0, AccessQuestion.Status), GatewayLink.BriefTimeout)
+        .ConfigureAwait(false) is { Status: ReadStatus.Done };
 
     private static long Clock() => Environment.TickCount64;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
@@ -19,7 +20,7 @@ internal sealed class NodePool : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly ListenerContext _context;
     private readonly Func<ClusterView?> _view;
-    private readonly OwnGateway _gateway;
+    private readonly GatewayLink _gateway;
     private readonly Action<LoggedEvent> _log;
     private readonly Joiner? _joiner;
     private readonly OtherCluster? _other;
@@ -39,7 +40,7 @@ internal sealed class NodePool : IAsyncDisposable
     /// <param name="view">The view that the replica has accepted; null until it has started.</param>
     /// <param name="gateway">The node's gateway.</param>
     /// <param name="cluster">The cluster that the data directory remembers; empty if none.</param>
-    public NodePool(ActorSystem system, Func<ClusterView?> view, OwnGateway gateway, Guid cluster)
+    public NodePool(ActorSystem system, Func<ClusterView?> view, GatewayLink gateway, Guid cluster)
     {
         (_context, _view, _gateway) = (ListenerContext.Of(system)!, view, gateway);
         _log = Logging.GetLogger(system, this).Write;
@@ -102,7 +103,7 @@ internal sealed class NodePool : IAsyncDisposable
     private async Task StepAsync(TimeSpan now, CancellationToken stop)
     {
         if (_view() is not { } accepted) return;
-        var current = await _gateway.AskAsync<ClusterView>(new ClusterViewRequest(0), stop).ConfigureAwait(false);
+        var current = await _gateway.ViewAsync(stop).ConfigureAwait(false);
         var view = current is { Epoch: > 0 } ? current : accepted with { Sequencer = null };
         _latest = view;
         if (_other is not null) await _other.StepAsync(now, view, stop).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Connection;
@@ -10,7 +11,7 @@ namespace RecoverKV.Actors.Pool;
 /// the address itself. A removed node, a spare and a node without contacts never ask, so the sequencer's node probes
 /// the address and adds the node that it finds there. Used by one task.
 /// </summary>
-internal sealed class ReservedAddresses(OwnGateway gateway, Contacts contacts, Action<LoggedEvent> log)
+internal sealed class ReservedAddresses(GatewayLink gateway, Contacts contacts, Action<LoggedEvent> log)
 {
     // Longer than the pause of a Joiner, which goes first because it checks its settings and may be an observer.
     private static readonly TimeSpan JoinerHeadStart = TimeSpan.FromSeconds(5);

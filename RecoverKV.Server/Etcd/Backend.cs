@@ -4,6 +4,7 @@ using System.Text;
 using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Replica;
@@ -240,7 +241,7 @@ internal sealed class Backend(NodeStore own)
         return await TranslateAsync(own.WriterOf(principal, WritePromise.AppliedHere).WriteAsync(write, cancellation));
     }
 
-    /// <inheritdoc cref="Actors.Gateway.NodeWriter.AskAsync"/>
+    /// <inheritdoc cref="NodeWriter.AskAsync"/>
     public ValueTask<LeaseState[]> AskAsync(
         Principal principal, LeaseQuestion question, long lease, CancellationToken cancellation) =>
         TranslateAsync(own.WriterOf(principal).AskAsync(question, lease, cancellation));

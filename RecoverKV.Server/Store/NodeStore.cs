@@ -49,7 +49,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
         Settings.Etcd is { Enabled: true, OwnTls: { } own } ? new NodeCredentials(own, Settings.Self.Node.Name) : null;
 
     /// <summary>Sends requests to this node's replica.</summary>
-    public GatewayLink Gateway => LazyInitializer.EnsureInitialized(ref field, () => new GatewayLink(this));
+    public GatewayLink Gateway => _current?.Gateway ?? GatewayLink.None;
 
     /// <summary>How far this node's replica is; null before the first run.</summary>
     public ReplicaProgress? Progress => _current?.Progress;
@@ -121,9 +121,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _isDisposed, true)) return;
-        Gateway.Dispose();
-        await Anonymous.DisposeAsync();
+        if (!Interlocked.Exchange(ref _isDisposed, true)) await Anonymous.DisposeAsync();
     }
 
     // TLS and the delegation are for the other nodes.
@@ -131,7 +129,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
         Principal principal, RecoverKvClientOptions options, Func<OwnNode.Route>? locate = null) => options with
         {
             Tls = Settings.Tls.ForClient(),
-            Space = options.Space ?? Settings.Space?.Name,
+            Space = options.Space ?? Settings.Space.Name,
             Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
             OwnNode = new OwnNode(
                 new(Settings.Self.Host, Settings.Self.Port), principal, locate ?? (() => new(_current))),

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -10,7 +11,7 @@ namespace RecoverKV.Actors.Pool;
 /// decided in, so a second controller is refused like any concurrent request. Used by one task.
 /// </summary>
 internal sealed class ReplacementController(
-    TimeSpan after, OwnGateway gateway, Contacts contacts, Action<LoggedEvent> log)
+    TimeSpan after, GatewayLink gateway, Contacts contacts, Action<LoggedEvent> log)
 {
     private readonly ReplacementPolicy _policy = new(after);
     private readonly RepeatedProblem _problems = new(LogEvents.ReplacementDelayed, log);

@@ -59,7 +59,7 @@ internal sealed class SnapshotUpload(
         var saved = await ReadHeadAsync(cancellation);
         if (saved is null || saved.Base.Applied.Value < minUid)
         {
-            var reply = await node.Gateway.CheckpointAsync().WaitAsync(cancellation);
+            var reply = await node.Gateway.CheckpointAsync(cancellation);
             saved = (reply is { Done: true } ? await ReadHeadAsync(cancellation) : null)
                 ?? throw new ArchiveException($"cannot write a checkpoint: {reply?.Text ?? "the replica has stopped"}");
         }

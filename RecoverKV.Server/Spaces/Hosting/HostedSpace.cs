@@ -102,7 +102,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         for (var attempt = 1; ; attempt++, await Task.Delay(50))
         {
             var request = new MembershipRequest(0, MembershipAction.List);
-            var reply = await Node.Gateway.AskAsync<MembershipReply>(request, default);
+            var reply = await Node.Gateway.AskAsync(request, default);
             if (reply?.Status == MembershipStatus.Done) return reply.View;
             if (reply?.Status != MembershipStatus.Pending || attempt == 5) return null;
         }
@@ -113,7 +113,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     {
         if (Store.View?.Nodes.FirstOrDefault(node => node.InSync && node.Node != _host.Self) is not { } other) return;
         var request = new MembershipRequest(0, MembershipAction.MoveSequencer) { Node = other.Node };
-        await Node.Gateway.AskAsync<MembershipReply>(request, default);
+        await Node.Gateway.AskAsync(request, default);
     }
 
     /// <summary>Its status; null if it does not respond within a second.</summary>

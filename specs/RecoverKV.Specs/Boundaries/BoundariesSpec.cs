@@ -36,10 +36,11 @@ public sealed partial class BoundariesSpec
                 + "Network Access Gateway Replica Pool"),
         ],
         [
-            new("NodeAccess", "LocalConnection", "A login waits for the latest users with a read through the gateway."),
+            new("NodeAccess", "GatewayLink", "A login waits for the latest users with a read through the gateway."),
             new("ListenerContext", "ISpaceRouter", "The setup of the node's port hands the router to the transport."),
             new("GatewayActor", "ReplicaActor TransactionQuery TransactionReply",
                 "The two actors exchange messages, which are declared beside the replica."),
+            new("GatewayLink", "TransactionQuery TransactionReply", "It sends these messages to the gateway."),
             new("NodeWriter", "RecoverKvNode ReplicaProgress",
                 "A front outlives restarts of its node, so each write looks up the present replica."),
             new("SequencerActor SequencerLink", "PeerLinks Callers ClusterIdMismatch",
