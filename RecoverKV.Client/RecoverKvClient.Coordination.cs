@@ -108,26 +108,32 @@ public sealed partial class RecoverKvClient
             var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
             while (await RangeAsync(query, cancellationToken: cancellationToken).ConfigureAwait(false)
                 is { Items.Count: > 0 } found)
-                await ChangeAfterAsync(query.Range, found.Revision, withoutPuts: true, cancellationToken)
-                    .ConfigureAwait(false);
+                await DeletedAsync(key, found.Revision, null, cancellationToken).ConfigureAwait(false);
         });
 
-    /// <summary>Waits for the next revision that changes a range, and returns its last change there; null if the key
-    /// history no longer reaches back that far.</summary>
-    internal async Task<KeyValue?> ChangeAfterAsync(
-        KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation)
+    /// <summary>Waits until a key is deleted that was there in a revision; false if history has gone by: look
+    /// again.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="revision">The revision.</param>
+    /// <param name="put">Told of each put meanwhile; null: they do not matter.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    internal async Task<bool> DeletedAsync(
+        Key key, long revision, Func<KeyValue, Task>? put, CancellationToken cancellation)
     {
-        var options = new WatchOptions { FromRevision = revision + 1, WithoutPuts = withoutPuts };
+        var options = new WatchOptions { FromRevision = revision + 1, WithoutPuts = put is null };
         try
         {
-            await foreach (var change in WatchAsync(range, options, cancellation).ConfigureAwait(false))
-                if (change.IsLast) return change.Item;
+            await foreach (var change in WatchAsync(KeyRange.Only(key), options, cancellation).ConfigureAwait(false))
+            {
+                if (change.Kind == WatchEventKind.Delete) return true;
+                if (put is not null) await put(change.Item).ConfigureAwait(false);
+            }
         }
         catch (CompactedException)
         {
-            // Only a read tells what is there now.
+            // Whether it is there now, only a read tells.
         }
 
-        return null;
+        return false;
     }
 }

@@ -9,7 +9,9 @@ namespace RecoverKV.Client.Coordination;
 /// and the watches. etcd's client libraries follow the same rule, so all three exclude each other.
 /// </summary>
 /// <param name="prefix">The name and the slash.</param>
-internal abstract class LockQueue(Key prefix)
+/// <param name="remembered">The most contenders that an observer keeps. It reads again when all of them are
+/// gone.</param>
+internal abstract class LockQueue(Key prefix, int remembered)
 {
     private readonly RangeQuery _oldest = new()
     {
@@ -32,15 +34,16 @@ internal abstract class LockQueue(Key prefix)
             var (found, revision) = await ReadAsync(newest, cancellation).ConfigureAwait(false);
             if (found is not [var own, ..] || own.CreateRevision != token) return null;
             if (found is not [_, var predecessor]) return revision;
-            await ChangeAfterAsync(KeyRange.Only(predecessor.Key), revision, withoutPuts: true, patience)
-                .ConfigureAwait(false);
+            var deletions = WatchAsync(KeyRange.Only(predecessor.Key), revision, withoutPuts: true, patience)
+                .GetAsyncEnumerator(patience);
+            await using (deletions.ConfigureAwait(false)) await NextAsync(deletions).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The holder, or null, and the revision that was read: <paramref name="at"/>, unless that is 0.</summary>
-    public async Task<(KeyValue? Holder, long Revision)> HolderAsync(long at, CancellationToken cancellation)
+    /// <summary>The holder, or null, and the revision that was read.</summary>
+    public async Task<(KeyValue? Holder, long Revision)> HolderAsync(CancellationToken cancellation)
     {
-        var (found, revision) = await ReadAsync(_oldest with { Revision = at }, cancellation).ConfigureAwait(false);
+        var (found, revision) = await ReadAsync(_oldest, cancellation).ConfigureAwait(false);
         return (found is [var holder] ? holder : null, revision);
     }
 
@@ -50,20 +53,54 @@ internal abstract class LockQueue(Key prefix)
     {
         for (long reported = 0, at = 0; ;)
         {
-            var (holder, revision) = await HolderAsync(at, cancellation).ConfigureAwait(false);
-            if (holder is not null && holder.ModRevision != reported) yield return (holder, revision);
-            reported = holder?.ModRevision ?? 0;
-            var deciding = holder is null ? _oldest.Range : KeyRange.Only(holder.Key);
-            at = await ChangeAfterAsync(deciding, revision, withoutPuts: false, cancellation).ConfigureAwait(false);
+            var query = _oldest with { Limit = remembered, Revision = at };
+            var (found, revision) = await ReadAsync(query, cancellation).ConfigureAwait(false);
+            var (known, knowsAll) = (found.ToDictionary(each => each.Key), found.Count < remembered);
+            var changes = WatchAsync(query.Range, revision, withoutPuts: false, cancellation)
+                .GetAsyncEnumerator(cancellation);
+            await using var _ = changes.ConfigureAwait(false);
+            for (var isWhole = true; ;)
+            {
+                if (isWhole)
+                {
+                    var holder = known.Values.MinBy(each => each.CreateRevision);
+                    at = holder is null && !knowsAll ? revision : 0;
+                    if (at > 0) break;
+                    if (holder is not null && holder.ModRevision != reported) yield return (holder, revision);
+                    reported = holder?.ModRevision ?? 0;
+                }
+
+                if (!await NextAsync(changes).ConfigureAwait(false)) break;
+                var item = changes.Current.Item;
+                (revision, isWhole) = (item.ModRevision, changes.Current.IsLast);
+                if (item.Version == 0) known.Remove(item.Key);
+                else if (IsContender(item) && (knowsAll || known.ContainsKey(item.Key))) known[item.Key] = item;
+                knowsAll &= known.Count < remembered;
+            }
         }
     }
+
+    /// <summary>Whether a key with the prefix counts.</summary>
+    protected virtual bool IsContender(KeyValue item) => true;
 
     /// <summary>A linearizable read of the contenders that match a query.</summary>
     protected abstract Task<(IReadOnlyList<KeyValue> Found, long Revision)> ReadAsync(
         RangeQuery query, CancellationToken cancellation);
 
-    /// <summary>Waits for the next change in a range, and returns its revision; 0 if the key history no longer reaches
-    /// back that far.</summary>
-    protected abstract Task<long> ChangeAfterAsync(
+    /// <summary>The changes of a range after a revision. They end, or fail with <see cref="CompactedException"/>, if
+    /// only a new read can tell what is there.</summary>
+    protected abstract IAsyncEnumerable<WatchEvent> WatchAsync(
         KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation);
+
+    private static async Task<bool> NextAsync(IAsyncEnumerator<WatchEvent> changes)
+    {
+        try
+        {
+            return await changes.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (CompactedException)
+        {
+            return false;
+        }
+    }
 }

@@ -82,16 +82,16 @@ internal sealed class LockWaiter
     {
         try
         {
-            for (var revision = Token; ;)
+            for (var revision = Token;
+                !await _client.DeletedAsync(Key, revision, HoldAsync, Lease.Ended).ConfigureAwait(false);)
             {
-                var item = await _client.ChangeAfterAsync(KeyRange.Only(Key), revision, withoutPuts: false, Lease.Ended)
-                    .ConfigureAwait(false);
-                var found = item is null ? await FindAsync(Lease.Ended).ConfigureAwait(false) : null;
-                if (found is { Items: [var current] }) item = current;
-                if (item is null || item.Version == 0 || item.CreateRevision != Token) return true;
+                var found = await FindAsync(Lease.Ended).ConfigureAwait(false);
+                if (found.Items is not [var item] || item.CreateRevision != Token) return true;
                 await HoldAsync(item).ConfigureAwait(false);
-                revision = found?.Revision ?? item.ModRevision;
+                revision = found.Revision;
             }
+
+            return true;
         }
         catch (AccessDeniedException e)
         {

@@ -7,7 +7,8 @@ namespace RecoverKV.Client.Coordination;
 
 /// <summary>A <see cref="LockQueue"/> as a client reads it. Other keys may have its prefix, such as those of a name
 /// that goes on after a slash.</summary>
-internal sealed class NativeLockQueue(RecoverKvClient client, string name) : LockQueue($"{name}/")
+internal sealed class NativeLockQueue(RecoverKvClient client, string name)
+    : LockQueue($"{name}/", remembered: int.MaxValue)
 {
     private const int Digits = 16;
     private static readonly SearchValues<byte> Hexadecimal = SearchValues.Create("0123456789abcdef"u8);
@@ -33,33 +34,17 @@ internal sealed class NativeLockQueue(RecoverKvClient client, string name) : Loc
     protected override async Task<(IReadOnlyList<KeyValue> Found, long Revision)> ReadAsync(
         RangeQuery query, CancellationToken cancellation)
     {
-        for (var all = query with { Limit = 0 }; ;)
-        {
-            try
-            {
-                var found = await client.RangeAsync(all, cancellationToken: cancellation).ConfigureAwait(false);
-                return ([.. found.Items.Where(IsContender).Take((int)query.Limit)], found.Revision);
-            }
-            catch (CompactedException)
-            {
-                all = all with { Revision = 0 };
-            }
-            catch (NotDoneException e) when (query.Revision > 0 && e is not AccessDeniedException
-                && !client.IsDisposed && !client.IsReplaced)
-            {
-                // An observer that has begun outlasts an outage, as a watch does.
-                await client.Loop.DelayAsync(Timing.MaxBackoff, cancellation).ConfigureAwait(false);
-            }
-        }
+        var found = await client.RangeAsync(query with { Limit = 0 }, cancellationToken: cancellation)
+            .ConfigureAwait(false);
+        return ([.. found.Items.Where(IsContender).Take((int)query.Limit)], found.Revision);
     }
 
-    protected override async Task<long> ChangeAfterAsync(
+    protected override IAsyncEnumerable<WatchEvent> WatchAsync(
         KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation) =>
-        (await client.ChangeAfterAsync(range, revision, withoutPuts, cancellation).ConfigureAwait(false))
-        ?.ModRevision ?? 0;
+        client.WatchAsync(range, new() { FromRevision = revision + 1, WithoutPuts = withoutPuts }, cancellation);
 
     // A key also counts while somebody has put it without its lease. etcd's clients write no leading zeros.
-    private bool IsContender(KeyValue item) => item.Key.Length == _prefixLength + Digits
+    protected override bool IsContender(KeyValue item) => item.Key.Length == _prefixLength + Digits
         ? !item.Key.Bytes.Span[_prefixLength..].ContainsAnyExcept(Hexadecimal)
         : item.Lease > 0 && item.Key == $"{name}/{item.Lease:x}";
 }

@@ -49,7 +49,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     public async Task<Api.LeaderResponse> LeaderAsync(
         Caller caller, Api.LeaderRequest request, CancellationToken cancellation)
     {
-        var (oldest, revision) = await QueueOf(caller, request.Name).HolderAsync(0, cancellation);
+        var (oldest, revision) = await QueueOf(caller, request.Name).HolderAsync(cancellation);
         return oldest is null ? throw Failure("election: no leader") : Leader(oldest, revision);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using RecoverKV.Client;
@@ -7,9 +8,10 @@ using RecoverKV.Client.Coordination;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>A <see cref="LockQueue"/> as a caller of etcd's API reads it from this node's replica. As in etcd, every
-/// key with its prefix is a contender.</summary>
+/// key with its prefix is a contender. An observer keeps only the holder, so that a caller cannot tie up the node's
+/// memory.</summary>
 internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller caller, ByteString name)
-    : LockQueue((byte[])[.. name.Span, (byte)'/'])
+    : LockQueue((byte[])[.. name.Span, (byte)'/'], remembered: 1)
 {
     private const long MaxCutOffMilliseconds = 2000;
 
@@ -20,8 +22,8 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
         return (found.Items, revision);
     }
 
-    protected override async Task<long> ChangeAfterAsync(
-        KeyRange range, long revision, bool withoutPuts, CancellationToken cancellation)
+    protected override async IAsyncEnumerable<WatchEvent> WatchAsync(
+        KeyRange range, long revision, bool withoutPuts, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var create = new Api.WatchCreateRequest
         {
@@ -30,11 +32,31 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
             StartRevision = revision + 1,
         };
         if (withoutPuts) create.Filters.Add(Api.WatchCreateRequest.Types.FilterType.Noput);
+        while (await NextEventsAsync(create, cancellation) is { Count: > 0 } events)
+        {
+            for (var i = 0; i < events.Count; i++)
+            {
+                var kv = events[i].Kv;
+                var item = new KeyValue(
+                    kv.Key.ToByteArray(), kv.Value.Memory, kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease, 0);
+                var isLast = i == events.Count - 1 || events[i + 1].Kv.ModRevision > kv.ModRevision;
+                yield return new(
+                    kv.Version == 0 ? WatchEventKind.Delete : WatchEventKind.Put, item, null, kv.ModRevision, isLast);
+            }
+
+            create.StartRevision = events[^1].Kv.ModRevision + 1;
+        }
+    }
+
+    // Whole revisions; none if the watch is refused, or the history no longer reaches back that far.
+    private async Task<IReadOnlyList<Api.Event>> NextEventsAsync(
+        Api.WatchCreateRequest create, CancellationToken cancellation)
+    {
         for (long? cutOffAt = null; ;)
         {
             try
             {
-                return await FirstChangeAsync(create, cancellation);
+                return await FirstEventsAsync(create, cancellation);
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
                 && !backend.Removed.IsCancellationRequested)
@@ -48,7 +70,8 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
         }
     }
 
-    private async Task<long> FirstChangeAsync(Api.WatchCreateRequest create, CancellationToken cancellation)
+    private async Task<IReadOnlyList<Api.Event>> FirstEventsAsync(
+        Api.WatchCreateRequest create, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Api.WatchResponse? last = null;
@@ -69,7 +92,7 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
 
         // After a refusal the caller reads again, and fails with the reason. The pause is for a node without space.
         if (last!.CancelReason.Length > 0) await Task.Delay(5 * Backend.RetryPause, cancellation);
-        return last.Events is [var first, ..] ? first.Kv.ModRevision : 0;
+        return last.Events;
 
         async IAsyncEnumerable<Api.WatchRequest> RequestsAsync()
         {

@@ -88,22 +88,24 @@ public sealed class ElectionSpec
     }
 
     [Fact]
-    public async Task An_observer_outlasts_an_outage_that_is_longer_than_the_deadline()
+    public async Task A_leader_and_an_observer_each_keep_their_watch_through_all_values()
     {
         await using var cluster = new FakeCluster();
-        await using var client = await cluster.ConnectAsync(deadlineSeconds: 2);
+        await using var client = await cluster.ConnectAsync();
         await using var leader = await client.CampaignAsync("e", "one");
         await using var leaders = client.ObserveAsync("e").GetAsyncEnumerator();
         Assert.Equal(("one", leader.Token), await NextAsync(leaders));
-        await leader.ProclaimAsync("uno");
-        cluster.Intercept = (_, message, _) => message is ScanRequest;
 
-        var next = NextAsync(leaders);
-        for (var calls = 0; calls < 2; calls++)
-            await Assert.ThrowsAsync<NotDoneException>(() => client.RangeAsync(KeyRange.All));
-        cluster.Intercept = (_, _, _) => false;
+        for (var value = 0; value < 50; value++)
+        {
+            await leader.ProclaimAsync($"{value}");
+            Assert.Equal(($"{value}", leader.Token), await NextAsync(leaders));
+        }
 
-        Assert.Equal(("uno", leader.Token), await next);
+        await client.DeleteAsync(leader.Key);
+        await Poll.UntilAsync(() => leader.Lost.IsCancellationRequested);
+        // A node serves a watch that starts in the past only at its next tick.
+        Assert.Equal(2, cluster.Log.Count(entry => entry.Message is WatchRequest));
     }
 
     private static async Task<(string Value, long Token)> NextAsync(IAsyncEnumerator<KeyValue> leaders)

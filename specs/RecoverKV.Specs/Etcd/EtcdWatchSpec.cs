@@ -173,4 +173,21 @@ public sealed class EtcdWatchSpec(SharedEtcdNode shared) : IClassFixture<SharedE
         var refused = await Assert.ThrowsAsync<RpcException>(() => ProclaimAsync(first));
         Assert.Equal("election: not leader", refused.Status.Detail);
     }
+
+    [Fact]
+    public async Task An_observer_follows_the_queue_in_its_order_and_skips_who_left_it()
+    {
+        await _etcd.PutAsync("queue/c");
+        using var observer = _etcd.Stream<LeaderResponse>("v3electionpb.Election/Observe");
+        Assert.Equal(B("queue/c"), (await observer.AskAsync(new LeaderRequest { Name = B("queue") })).Kv.Key);
+        Task DeleteAsync(string key) => _etcd.CallAsync<DeleteRangeResponse>(
+            "etcdserverpb.KV/DeleteRange", new DeleteRangeRequest { Key = B(key) });
+
+        foreach (var key in "b left a b".Split(' ')) await _etcd.PutAsync($"queue/{key}");
+        foreach (var key in "left c b a".Split(' ')) await DeleteAsync($"queue/{key}");
+        await _etcd.PutAsync("queue/last");
+
+        foreach (var key in "b a last".Split(' '))
+            Assert.Equal(B($"queue/{key}"), (await observer.NextAsync()).Kv.Key);
+    }
 }
