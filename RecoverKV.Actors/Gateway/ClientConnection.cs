@@ -17,7 +17,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     internal const int Enough = 8 * 1024 * 1024;
 
     /// <summary>R14: with so many bytes waiting, changes are told later.</summary>
-    private const int EnoughChanges = 1024 * 1024;
+    internal const int EnoughChanges = 1024 * 1024;
 
     private const int SmallAnswer = 16 * 1024;
 

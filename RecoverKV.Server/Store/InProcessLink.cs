@@ -12,21 +12,21 @@ namespace RecoverKV.Server.Store;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
 internal sealed class InProcessLink : INodeLink
 {
-    // R14: watch events wait in the replica's history while the client's loop has this many messages to handle.
-    private const int MaxUndelivered = 8;
-
     private readonly CancellationTokenSource _closed = new();
     private readonly Lock _gate = new();
     private readonly RecoverKvNode _node;
     private readonly EventLoop _loop;
     private readonly LocalConnection _connection;
     private NodeConnection? _owner;
-    private int _undelivered;
+
+    // R14: the bytes of the watch events that wait for the client's loop.
+    private long _undelivered;
 
     public InProcessLink(RecoverKvNode node, Principal principal, EventLoop loop)
     {
         (_node, _loop) = (node, loop);
-        _connection = node.Connect(principal, Deliver, () => Volatile.Read(ref _undelivered) < MaxUndelivered);
+        _connection = node.Connect(
+            principal, Deliver, () => Volatile.Read(ref _undelivered) < ClientConnection.EnoughChanges);
     }
 
     public void Start(NodeConnection owner)
@@ -73,10 +73,12 @@ internal sealed class InProcessLink : INodeLink
     private void Deliver(IClientMessage message)
     {
         if (_closed.IsCancellationRequested) return;
-        Interlocked.Increment(ref _undelivered);
+        var bytes = (message as WatchReplies)?.Answers.SelectMany(answer => answer.Changes)
+            .Sum(change => (long)WatchesCodec.SizeOf(change)) ?? 0;
+        Interlocked.Add(ref _undelivered, bytes);
         _loop.Post(() =>
         {
-            Interlocked.Decrement(ref _undelivered);
+            Interlocked.Add(ref _undelivered, -bytes);
             _owner!.Received(this, message);
         });
     }
