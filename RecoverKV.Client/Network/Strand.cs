@@ -25,13 +25,10 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
 
     /// <summary>Whether it shares the threads fairly with the strands of other key spaces: it borrows none, and ends
     /// its turn after a time slice.</summary>
-    internal bool IsTimeSliced { get; set; }
+    internal bool IsTimeSliced { get; init; }
 
     /// <summary>A loop whose thread it never borrows, because other strands depend on that.</summary>
     internal EventLoop? Spared { get; init; }
-
-    /// <summary>Runs the strand in place of the thread pool.</summary>
-    internal Action<IThreadPoolWorkItem>? Scheduler { get; set; } = schedule;
 
     /// <summary>Queues a work item to run after all earlier ones.</summary>
     internal void Execute(IThreadPoolWorkItem run)
@@ -61,8 +58,8 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
 
     private void Schedule()
     {
-        if (Scheduler is not { } run) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        else run(this);
+        if (schedule is null) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        else schedule(this);
     }
 
     private void Work(Func<bool>? isWanted)
