@@ -58,7 +58,7 @@ internal sealed class GatewayLink : IExtension
             : null;
 
     /// <summary>That of the node that an actor system belongs to.</summary>
-    public static GatewayLink Of(ActorSystem system) => system.WithExtension<GatewayLink, Provider>();
+    public static GatewayLink Of(ActorSystem system) => (GatewayLink)system.RegisterExtension(new Provider());
 
     public ValueTask<ScanReply?> ScanAsync(Principal principal, ScanRequest request) =>
         AskAsync<ScanReply>(id => new Forwarded(principal, request with { Id = id }));
