@@ -2,6 +2,7 @@
 <linker>
   <assembly fullname="RecoverKV.Actors">
     <type fullname="RecoverKV.Actors.Access.NodeAccess/Provider" preserve="all" />
+    <type fullname="RecoverKV.Actors.Gateway.GatewayLink/Provider" preserve="all" />
     <type fullname="RecoverKV.Actors.Configuration.StderrLogger" preserve="all" />
     <type fullname="RecoverKV.Actors.Configuration.StderrStartLogger" preserve="all" />
     <type fullname="RecoverKV.Actors.Listener.SocketTransport" preserve="all" />
