@@ -14,15 +14,19 @@ import (
 	"google.golang.org/grpc/backoff"
 )
 
-// connect reconnects every 20 ms, so that gRPC's backoff does not count as etcd's restart time.
-func connect(urls ...string) (*clientv3.Client, error) {
+const password = "only for this benchmark"
+
+func connect(urls ...string) (*clientv3.Client, error) { return connectAs("", urls...) }
+
+// connectAs reconnects every 20 ms, so that gRPC's backoff does not count as etcd's restart time.
+func connectAs(user string, urls ...string) (*clientv3.Client, error) {
 	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1, MaxDelay: 20 * time.Millisecond}
 	option := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Second})
 	// The client would log each retry while the nodes start.
 	quiet := logutil.DefaultZapLoggerConfig
 	quiet.OutputPaths = nil
-	return clientv3.New(
-		clientv3.Config{Endpoints: urls, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet})
+	return clientv3.New(clientv3.Config{Endpoints: urls, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet,
+		Username: user, Password: password})
 }
 
 // spread opens clients whose connections lead to the nodes of -at in turn. A single client has all their endpoints, and
@@ -38,7 +42,7 @@ func spread(c *cluster, count int) ([]*clientv3.Client, error) {
 		if count > 1 {
 			endpoints = []string{urls[i%len(urls)]}
 		}
-		client, err := connect(endpoints...)
+		client, err := connectAs(c.user, endpoints...)
 		if err != nil {
 			return nil, err
 		}

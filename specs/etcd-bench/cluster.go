@@ -23,6 +23,8 @@ type cluster struct {
 	etcdFlags string
 	// Further settings of a node of RecoverKV at its next start.
 	settings func(node int) string
+	// The user of the clients that spread opens, if authentication is enabled.
+	user string
 	// As of the last call of findLeader.
 	leader int
 	// The last one is for a node that joins.

@@ -12,11 +12,14 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
+// etcd refuses a change until its members have been connected for this long. RecoverKV gets the same pause.
+const beforeChange = 5 * time.Second
+
 var peakLine = regexp.MustCompile(`VmHWM:\s+(\d+)`)
 
 // join measures the time from the start of a fourth node's process to its first linearizable read: first in an idle
 // cluster, and then, after its removal, beside callers that put.
-func join(name, size string, keys, valueBytes int) row {
+func join(size string, keys, valueBytes int) row {
 	run := func(c *cluster) ([]figure, error) {
 		if err := fillWith(c.clients[0], keys, valueBytes); err != nil {
 			return nil, err
@@ -35,7 +38,7 @@ func join(name, size string, keys, valueBytes int) row {
 		return append(idle, loaded...), err
 	}
 	// The new member must copy a snapshot, and not replay the whole log.
-	return row{name: name, run: run, etcdFlags: "--snapshot-count 1000 --quota-backend-bytes 8000000000"}
+	return row{name: "join", run: run, etcdFlags: "--snapshot-count 1000 --quota-backend-bytes 8000000000"}
 }
 
 // fillWith writes at least 10,000 transactions, which is more than etcd keeps in its log. A usual key follows them.
@@ -132,24 +135,55 @@ func truncateJournals(c *cluster) error {
 
 // prepareJoin adds etcd's member. A node of RecoverKV adds itself, within the measured time.
 func prepareJoin(c *cluster) error {
-	if c.kind == recoverKV {
-		c.settle()
+	if sleep(beforeChange); c.kind == recoverKV {
 		return nil
 	}
-	// etcd refuses a change until its members have been connected for 5 s.
-	sleep(5 * time.Second)
 	_, err := c.clients[0].MemberAdd(running, []string{c.peerURL(members)})
 	return err
 }
 
 func removeJoined(c *cluster) error {
-	status, err := c.clients[0].Status(running, c.clientURL(members))
-	if err == nil {
-		_, err = c.clients[0].MemberRemove(running, status.Header.MemberId)
-	}
+	err := c.remove(members)
 	c.kill(members)
 	if err != nil {
 		return err
 	}
 	return os.RemoveAll(filepath.Join(c.dir, fmt.Sprintf("n%d", members)))
+}
+
+// remove asks another node to remove this one.
+func (c *cluster) remove(i int) error {
+	client := c.clients[(i+1)%members]
+	status, err := client.Status(running, c.clientURL(i))
+	if err == nil {
+		_, err = client.MemberRemove(running, status.Header.MemberId)
+	}
+	return err
+}
+
+func addMember(e *event) error {
+	// The callers overwrite the first keys.
+	const marker = 1000
+	if err := put(running, e.clients[e.leader], marker); err != nil {
+		return err
+	}
+	defer sleep(3 * time.Second)
+	_, err := joinOnce(e.cluster, "", marker, 0)
+	return err
+}
+
+func removeMember(e *event) error {
+	sleep(beforeChange)
+	e.reset()
+	defer sleep(3 * time.Second)
+	return e.remove(e.victim)
+}
+
+func moveLeader(e *event) error {
+	defer sleep(3 * time.Second)
+	status, err := e.clients[e.leader].Status(running, e.clientURL(e.follower()))
+	if err == nil {
+		_, err = e.clients[e.leader].MoveLeader(running, status.Header.MemberId)
+	}
+	return err
 }

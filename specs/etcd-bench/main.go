@@ -22,7 +22,8 @@ With the NAME majority, its nodes have read-mode = majority.
 
 var (
 	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
-		";\nthe part before a hyphen selects a group, and api all but the native rows; large is only run by name")
+		";\nthe part before a hyphen selects a group, and api all but the native rows;\n"+
+		"large, cost, restore, snapshot, members and dense are only run by name")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
 	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")
@@ -33,8 +34,10 @@ var (
 	other       = flag.String("other", "",
 		"the `COMMAND` of a node of a further store, with {index} (0 to 2), {dir} and {port};\n"+
 			"it need only answer Put and Range, and node 0 counts as its leader")
-	otherPort = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")
-	firstPort = flag.Int("port", 23790, "the first port on loopback; each store takes ten")
+	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore and snapshot, a multiple of 100")
+	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
+	otherPort  = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")
+	firstPort  = flag.Int("port", 23790, "the first port on loopback; each store takes ten")
 )
 
 var (
@@ -67,6 +70,8 @@ func run() error {
 		return err
 	case *rounds < 1 || !(*seconds > 0) || !(*warmup >= 0):
 		return errors.New("-rounds and -seconds must be positive, and -warmup must not be negative")
+	case *keyCount < 1 || *keyCount%100 != 0 || *spaceCount < 1:
+		return errors.New("-keys must be a positive multiple of 100, and -spaces must be positive")
 	case *at != "all" && *at != "leader" && *at != "follower":
 		return fmt.Errorf("-at: expected all, leader or follower, got %q", *at)
 	case *hold != "" && (len(selected) != 1 || selected[0].bench != ""):

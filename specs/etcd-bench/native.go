@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"go.etcd.io/etcd/clientv3"
 )
 
 // report is the part of the JSON of `recoverkv bench` that the figures use. The loads for etcd fill in the same.
@@ -49,7 +51,12 @@ func native(name, bench string, read func(report) []figure, onEtcd func(*cluster
 
 func runBench(r row, s *store) ([]figure, error) {
 	// With --data, bench refuses to load a cluster that the environment names.
-	text, err := output(command(s.program, append(strings.Fields("bench "+r.bench), "--json", "-", "--data", work)...))
+	arguments := append(strings.Fields("bench "+r.bench), "--json", "-", "--data", work)
+	// Neither store has a warm-up before a restart.
+	if arguments[1] != "recovery" {
+		arguments = append(arguments, "--warmup", fmt.Sprintf("%.3f", s.warmupTime().Seconds()))
+	}
+	text, err := output(command(s.program, arguments...))
 	if err != nil {
 		return nil, err
 	}
@@ -123,16 +130,23 @@ func (r report) longestRecovery() (longest float64) {
 	return longest
 }
 
+// warmUpLikeBench gives etcd the warm-up of `recoverkv bench`: each caller puts and gets in turn, on separate keys.
+func warmUpLikeBench(c *cluster, client *clientv3.Client, callers int) error {
+	const firstKey = 1000000000
+	_, _, err := timed(c, callers, c.warmupTime(), func(ctx context.Context, caller int) error {
+		if err := put(ctx, client, firstKey+caller); err != nil {
+			return err
+		}
+		return c.get(ctx, client, firstKey+caller)
+	})
+	return err
+}
+
 // putGet writes count keys and reads them back. Talking to the leader alone saves etcd a forwarding hop.
 func putGet(callers, count int) func(*cluster) (*report, error) {
 	return func(c *cluster) (*report, error) {
 		client := c.clients[c.leader]
-		if _, _, err := timed(c, callers, c.warmupTime(), func(ctx context.Context, caller int) error {
-			if err := put(ctx, client, count+caller); err != nil {
-				return err
-			}
-			return c.get(ctx, client, count+caller)
-		}); err != nil {
+		if err := warmUpLikeBench(c, client, callers); err != nil {
 			return nil, err
 		}
 		puts, err := measure(callers, count, func(ctx context.Context, i int) error { return put(ctx, client, i) })
@@ -150,6 +164,9 @@ func putGet(callers, count int) func(*cluster) (*report, error) {
 func failOver(c *cluster) (*report, error) {
 	const callers = 256
 	client := c.clients[c.follower()]
+	if err := warmUpLikeBench(c, client, callers); err != nil {
+		return nil, err
+	}
 	var lock sync.Mutex
 	var longest time.Duration
 	last := time.Now()

@@ -14,7 +14,9 @@ type row struct {
 	// Whether it runs on the store's one warm cluster. Otherwise each round gets a new cluster, which it may damage.
 	shared bool
 	// Whether a minimal store can run it.
-	minimal   bool
+	minimal bool
+	// Whether the groups all and api leave it out.
+	byName    bool
 	etcdFlags string
 	// In a native row, RecoverKV runs `recoverkv bench` with these arguments, and run is only for etcd.
 	bench string
@@ -46,9 +48,9 @@ var rows = []row{
 	calls("mixed", "90% gets and 10% puts per second", 16, 10),
 	{name: "watches", run: manyWatches, shared: true},
 	{name: "idle", run: idle, minimal: true},
-	join("join", "1,000,000 keys", 1000000, 100),
-	join("large-keys", "10,000,000 keys", 10000000, 100),
-	join("large-values", "1 GB of 10 kB values", 100000, 10000),
+	join("1,000,000 keys", 1000000, 100),
+	onlyAs("large-keys", join("10,000,000 keys", 10000000, 100)),
+	onlyAs("large-values", join("1 GB of 10 kB values", 100000, 10000)),
 	{name: "kubernetes-updates", run: kubernetesUpdates},
 	{name: "kubernetes-lists", run: pagedLists},
 	fault("stop-follower", "Graceful stop and start of a follower", aFollower, restartGracefully),
@@ -62,14 +64,29 @@ var rows = []row{
 	fault("cpu", "Nodes at nice 19 beside busy loops", aFollower, starvation),
 	{name: "spaces", run: manySpaces},
 	{name: "rolling", run: rollingRestarts},
-	native("256", "multi --callers 256 --count 400000 --warmup 15", rates("256 callers"), putGet(256, 50000), ""),
-	native("tls", "multi --callers 256 --count 400000 --warmup 15 --tls", rates("256 callers, TLS"), nil, ""),
-	native("1", "simple --count 5000 --warmup 10", latencies, putGet(1, 3000), ""),
-	native("kill", "multi --callers 256 --count 400000 --warmup 10 --kill sequencer --stay-down", pause, failOver, ""),
+	{name: "cost-users", run: costOfUsers, byName: true},
+	{name: "cost-archive", run: costOfArchive, byName: true},
+	{name: "restore", run: restoreFromArchive, byName: true},
+	{name: "snapshot", run: exportAndImport, byName: true},
+	onlyAs("members-add", fault("", "A fourth node joins", aFollower, addMember)),
+	onlyAs("members-remove-follower", fault("", "A follower is removed", aFollower, removeMember)),
+	onlyAs("members-remove-leader", fault("", "The leader is removed", theLeader, removeMember)),
+	onlyAs("members-move-leader", fault("", "The leader hands over", theLeader, moveLeader)),
+	{name: "dense", run: denseSpaces, byName: true},
+	native("256", "multi --callers 256 --count 400000", rates("256 callers"), putGet(256, 50000), ""),
+	native("tls", "multi --callers 256 --count 400000 --tls", rates("256 callers, TLS"), nil, ""),
+	native("1", "simple --count 5000", latencies, putGet(1, 3000), ""),
+	native("kill", "multi --callers 256 --count 400000 --kill sequencer --stay-down", pause, failOver, ""),
 	// etcd takes a snapshot every 100,000 log entries by default, and an entry of this load has several puts.
 	native("restart", "recovery --count 1000000 --more 1000", restartOfOne, restart,
 		fmt.Sprint("--snapshot-count ", 100000/restartBatch)),
 	native("outage", "recovery --count 1000000 --all", restartOfAll, nil, ""),
+}
+
+// onlyAs makes a row that runs only by this name.
+func onlyAs(name string, r row) row {
+	r.name, r.byName = name, true
+	return r
 }
 
 func rowNames() string {
@@ -86,7 +103,7 @@ func selectRows(list string) (selected []row, err error) {
 	for _, name := range strings.Split(list, ",") {
 		known := false
 		for _, r := range rows {
-			inGroup := (name == "all" || name == "api" && r.bench == "") && !strings.HasPrefix(r.name, "large-")
+			inGroup := (name == "all" || name == "api" && r.bench == "") && !r.byName
 			if inGroup || strings.HasPrefix(r.name+"-", name+"-") {
 				known, wanted[r.name] = true, true
 			}

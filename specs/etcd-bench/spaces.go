@@ -1,14 +1,16 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
 	"time"
 )
 
-const idleSpaces = 450
+var anonymousLine = regexp.MustCompile(`RssAnon:\s+(\d+)`)
 
 // manySpaces measures a pool of idle key spaces, and the default space while they recover.
 func manySpaces(c *cluster) (figures []figure, err error) {
@@ -16,17 +18,8 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 		return nil, nil
 	}
 	// The reservations must fit, although the spaces stay empty.
-	if err := c.restartAll(func(int) string { return "memory-limit = 23GiB, log-level = INFO" }); err != nil {
+	if err := c.createSpaces("memory-limit = 23GiB, log-level = INFO"); err != nil {
 		return nil, err
-	}
-	var script strings.Builder
-	for i := 0; i < idleSpaces; i++ {
-		fmt.Fprintf(&script, "space create s%d --quota 16MiB\n", i)
-	}
-	shell := command(c.program, "shell", "--timeout", "60", "--contact", c.contacts())
-	shell.Stdin = strings.NewReader(script.String())
-	if text, err := shell.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%w: %s", err, regexp.MustCompile("recoverkv: .*").Find(text))
 	}
 	for _, step := range []struct {
 		title, state string
@@ -40,7 +33,7 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 		if err := step.act(); err != nil {
 			return nil, err
 		}
-		more, err := c.awaitSpaces(fmt.Sprint(idleSpaces, " spaces, ", step.title), step.state, begun)
+		more, err := c.awaitSpaces(fmt.Sprint(*spaceCount, " spaces, ", step.title), step.state, begun)
 		if err != nil {
 			return nil, err
 		}
@@ -53,6 +46,94 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 	return append(figures, figure{name: "The idle pool: percent of a core", value: idle, lowerIsBetter: true}), nil
 }
 
+// createSpaces restarts the nodes with these settings, and creates the spaces s0, s1 and so on.
+func (c *cluster) createSpaces(settings string) error {
+	if err := c.restartAll(func(int) string { return settings }); err != nil {
+		return err
+	}
+	var script strings.Builder
+	for i := 0; i < *spaceCount; i++ {
+		fmt.Fprintf(&script, "space create s%d --quota 16MiB\n", i)
+	}
+	shell := command(c.program, "shell", "--timeout", "60", "--contact", c.contacts())
+	shell.Stdin = strings.NewReader(script.String())
+	if text, err := shell.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, regexp.MustCompile("recoverkv: .*").Find(text))
+	}
+	return nil
+}
+
+// denseSpaces measures the time until every space has taken a write, after a cold start and after the kill of a node.
+// During the kill, one space in 20 gets up to five writes a second.
+func denseSpaces(c *cluster) ([]figure, error) {
+	if c.kind != recoverKV {
+		return nil, nil
+	}
+	if err := c.createSpaces(fmt.Sprintf(`max-replicas = %d, etcd.space-domain = kv.test
+		memory-limit = 12GiB, overbook { memory = 100, disk = 100 }`, *spaceCount)); err != nil {
+		return nil, err
+	}
+	var figures []figure
+	add := func(title string, value float64) {
+		figures = append(figures, lower(fmt.Sprint(*spaceCount, " spaces, ", title), value))
+	}
+	untilAllWrite := func(title string) error {
+		begun := time.Now()
+		_, err := measure(32, *spaceCount, c.putInSpace)
+		add(title+": seconds until all have taken a write", time.Since(begun).Seconds())
+		return err
+	}
+	// A space that has never had a write has less to recover.
+	if _, err := measure(32, *spaceCount, c.putInSpace); err != nil {
+		return nil, err
+	}
+	if err := c.killAndStartAll(c.settings); err != nil {
+		return nil, err
+	}
+	if err := untilAllWrite("cold start"); err != nil {
+		return nil, err
+	}
+	sleep(15 * time.Second)
+	before := c.usage()
+	sleep(10 * time.Second)
+	add("idle: cores of all nodes", c.usagePer(10, before).cpuMicroseconds/1e6)
+	var kibibytes float64
+	for _, process := range c.processes[:members] {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Process.Pid))
+		kibibytes += sum(anonymousLine, status)
+	}
+	add("idle: resident MiB of all nodes, without mapped files", kibibytes/1024)
+	ctx, cancel := context.WithCancel(running)
+	defer cancel()
+	for i := 0; i < *spaceCount; i += 20 {
+		go func(space int) {
+			for c.putInSpace(ctx, space) == nil && sleep(200*time.Millisecond) {
+			}
+		}(i)
+	}
+	sleep(5 * time.Second)
+	c.kill(members - 1)
+	err := untilAllWrite("kill -9 of a node")
+	return figures, err
+}
+
+// putInSpace repeats a put at the first node until it succeeds, for at most a minute.
+func (c *cluster) putInSpace(ctx context.Context, space int) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for ; ctx.Err() == nil; sleep(50 * time.Millisecond) {
+		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, c.clientURL(0)+"/v3/kv/put",
+			strings.NewReader(`{"key": "aw==", "value": "dg=="}`))
+		request.Host = fmt.Sprintf("s%d.kv.test", space)
+		if response, err := http.DefaultClient.Do(request); err == nil {
+			if _ = response.Body.Close(); response.StatusCode == http.StatusOK {
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("the space s%d has taken no write for a minute", space)
+}
+
 // awaitSpaces waits until every space has a sequencer and this state.
 func (c *cluster) awaitSpaces(title, state string, begun time.Time) ([]figure, error) {
 	leader := c.leader
@@ -62,7 +143,7 @@ func (c *cluster) awaitSpaces(title, state string, begun time.Time) ([]figure, e
 	settled := regexp.MustCompile(`(?im)^s\d+ +` + state + ` .*\*`)
 	for sleep(2 * time.Second) {
 		list, _ := output(command(c.program, "space", "list", "--contact", c.contacts()))
-		if count := len(settled.FindAllString(list, -1)); count == idleSpaces {
+		if count := len(settled.FindAllString(list, -1)); count == *spaceCount {
 			break
 		} else if time.Since(begun) > 5*time.Minute {
 			return nil, fmt.Errorf("%s: %d spaces are %s after 5 minutes:\n%.1000s", title, count, state, list)

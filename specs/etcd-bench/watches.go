@@ -12,8 +12,8 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// manyWatches offers a million events per second to 10,000 watches of one prefix in one client, with a put of 1 kB every
-// 10 ms. Each watch must get every revision in order.
+// manyWatches offers a million events per second to 10,000 watches of one prefix in one client, with a put of 1 kB
+// every 10 ms. Each watch must get every revision in order.
 func manyWatches(c *cluster) ([]figure, error) {
 	const watches = 10000
 	clients, err := spread(c, 1)
