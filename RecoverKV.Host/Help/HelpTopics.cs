@@ -325,7 +325,7 @@ internal static class HelpTopics
             Prints one line per node. The mode is one of:
 
               ALIVE     In sync and serving requests.
-              READY     In sync, but without a sequencer (leader) or read lease.
+              READY     In sync, but without a sequencer (leader) that a majority follows.
               SERVING   Healthy, and serving from outside the in-sync set.
               STARTING  Reading its data, or without data yet.
               JOINING   Added to the cluster, and catching up.
