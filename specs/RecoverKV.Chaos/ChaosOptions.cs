@@ -72,7 +72,4 @@ internal sealed record ChaosOptions
     /// <summary>Where the data, logs and histories go; null for a temporary folder that is deleted after a good
     /// run.</summary>
     public string? Folder { get; init; }
-
-    /// <summary>The Markdown file that gets the results.</summary>
-    public string? Results { get; init; }
 }

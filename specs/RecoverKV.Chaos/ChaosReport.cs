@@ -26,7 +26,7 @@ internal static class ChaosReport
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- {command} \
-              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results {ResultsPage.Location}
+              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed}
             ```
 
             One machine with {Environment.ProcessorCount} cores. Network: {result.Network}.
@@ -41,7 +41,7 @@ internal static class ChaosReport
         Row("Item", "Result");
         text.Append("|---|---|\n");
         Row("Date", result.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
-        Row("Build", ResultsPage.Build);
+        Row("Build", Reports.Build);
         Row("Outcome", $"**{result.Outcome}**");
         Row("Duration", string.Create(
             CultureInfo.InvariantCulture, $"{result.Took.TotalMinutes:F1} minutes, including start-up and checks"));
@@ -96,7 +96,7 @@ internal static class ChaosReport
         foreach (var violation in result.Violations)
             Row("Violation", violation.Split('\n')[0].Replace("|", "\\|", StringComparison.Ordinal));
 
-        text.Append(ResultsPage.Titled("Outage and recovery time by fault, in seconds", Outages(result)));
+        text.Append(Reports.Titled("Outage and recovery time by fault, in seconds", Outages(result)));
         var absent = Enum.GetValues<FaultKind>().Except(result.Kinds).ToList();
         if (absent.Count > 0 && !options.IsOfLocks)
             text.Append("\nFaults not injected: ").AppendJoin("; ", absent.Select(k => k.Describe())).Append(".\n");

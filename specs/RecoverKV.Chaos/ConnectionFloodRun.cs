@@ -49,7 +49,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         try
         {
             if (!await ready.WaitAsync(Timeout)) throw new ChaosException("the cluster did not get ready");
-            return await StrangersComeAsync(up, ready);
+            return await StrangersComeAsync(up);
         }
         finally
         {
@@ -60,7 +60,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         }
     }
 
-    private async Task<(string Text, bool Holds)> StrangersComeAsync(Process up, SemaphoreSlim ready)
+    private async Task<(string Text, bool Holds)> StrangersComeAsync(Process up)
     {
         var options = new RecoverKvClientOptions { Tls = tls ? TlsOptions() : null };
         await using var client = await RecoverKvClient.ConnectAsync([$"127.0.0.1:{Port}"], options);
@@ -69,14 +69,14 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         await Task.Delay(TimeSpan.FromSeconds(10));
         // Two ports at a time: a system has so many files, too.
         foreach (var (ports, victim) in new[] { ((int[])[Port, Port + 1], "node2"), ([Port + 2, GrpcPort], "node3") })
-            await ComeAsync(ports, victim, client, up, ready);
+            await ComeAsync(ports, victim, client, up);
         await end.CancelAsync();
         await work;
         var holds = _back.All(b => b is not null) && _failed == 0 && _growth < 200;
         return (Text(holds), holds);
     }
 
-    private async Task ComeAsync(int[] ports, string victim, RecoverKvClient client, Process up, SemaphoreSlim ready)
+    private async Task ComeAsync(int[] ports, string victim, RecoverKvClient client, Process up)
     {
         using var end = new CancellationTokenSource();
         var nodes = (await client.GetStatusAsync()).Nodes;
@@ -86,24 +86,31 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
             Enumerable.Range(0, idle).Select(_ => IdleAsync(port, end.Token)).Concat(
                 Enumerable.Range(0, noisy).Select(_ => NoiseAsync(port, end.Token)))).ToArray();
         var clock = Stopwatch.StartNew();
-        double? back = null;
-        for (var killed = false;
-            clock.Elapsed < Hold || back is null && clock.Elapsed < Timeout;
-            await Task.Delay(200))
+        Task<double?>? back = null;
+        for (; clock.Elapsed < Hold || back is not { IsCompleted: true }; await Task.Delay(200))
         {
             for (var i = 0; i < pids.Length; i++)
                 _growth = Math.Max(_growth, (Memory.ResidentOf(pids[i]) - before[i]) / 1024 / 1024);
-            if (killed || clock.Elapsed < Hold / 4) continue;
-            killed = true;
-            Signals.Send(nodes.Single(n => n.Node == victim).ProcessId, Signals.Kill);
-            var from = clock.Elapsed;
-            _ = ready.WaitAsync(Timeout).ContinueWith(
-                t => back = t.Result ? (clock.Elapsed - from).TotalSeconds : null, TaskScheduler.Default);
+            if (clock.Elapsed >= Hold / 4) back ??= KillAsync(client, nodes.Single(n => n.Node == victim));
         }
 
-        _back.Add(back);
+        _back.Add(await back);
         await end.CancelAsync();
         await Task.WhenAll(flood);
+    }
+
+    /// <returns>The seconds until a new process of the node serves; null if none does in time.</returns>
+    private static async Task<double?> KillAsync(RecoverKvClient client, NodeStatus victim)
+    {
+        Signals.Send(victim.ProcessId, Signals.Kill);
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Timeout - Hold / 4; await Task.Delay(200))
+        {
+            var nodes = (await client.GetStatusAsync()).Nodes;
+            if (nodes.Any(n => n.Node == victim.Node && n.ProcessId != victim.ProcessId && n.IsServing))
+                return clock.Elapsed.TotalSeconds;
+        }
+
+        return null;
     }
 
     private string Text(bool holds)
@@ -114,7 +121,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- connection-flood --idle {idle} \
-              --noisy {noisy} --files {files}{(tls ? " --tls" : "")} --results {ResultsPage.Location}
+              --noisy {noisy} --files {files}{(tls ? " --tls" : "")}
             ```
 
             Each process may open {files} files. Each port receives {idle:N0} idle connections and {noisy:N0}
@@ -123,11 +130,11 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | **{(holds ? "no put failed" : "failed")}** |
             | Connections opened, connections closed | {_connected:N0}, {_closed:N0} |
             | Puts acknowledged, puts failed, slowest put (s) | {_puts:N0}, {Failed}, {_longest / 1000.0:F1} |
-            | Time until each killed node was ALIVE again | {Back} |
+            | Time until each killed node served again | {Back} |
             | Largest memory growth of any process | {_growth:N0} MB |
 
             """);

@@ -37,7 +37,7 @@ internal static partial class Program
 
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
-            Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder, Results,
+            Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder,
             Archive, ShortJournal, NoLeases,
         };
         root.SetAction(RunAsync);
@@ -69,33 +69,33 @@ internal static partial class Program
 
         var flood = new Command("connection-flood", "Many connections of strangers at every port of a local cluster.")
         {
-            Idle, Noisy, Files, Tls, Results
+            Idle, Noisy, Files, Tls
         };
         flood.SetAction(ConnectionFloodAsync);
         root.Add(flood);
         var locks = new Command("locks", "Processes contend for one lock; they and nodes are killed at random.")
         {
-            Minutes, Contenders, Seed, Network, Folder, Results,
+            Minutes, Contenders, Seed, Network, Folder,
         };
         locks.SetAction((o, end) => RunAsync(o, ChaosOptions.OfLocks(o.GetValue(Contenders)), end));
         root.Add(locks);
         var spaces = new Command("spaces", "Key spaces under faults and the operator's procedures.")
         {
-            Minutes, Seed, Steps, Archive, Results, NetworkOwner,
+            Minutes, Seed, Steps, Archive, NetworkOwner,
         };
         Steps.AcceptOnlyFromAmong(SpacesRun.Steps);
         spaces.SetAction((o, end) => SpacesAsync(o, arguments, end));
         root.Add(spaces);
         var watchers = new Command("watchers", "Watchers under full load: one is stopped, and the sequencer killed.")
         {
-            Stop, Results,
+            Stop,
         };
         watchers.SetAction(WatchersAsync);
         root.Add(watchers);
         var crashPoints = new Command(
             "crash-points", "kill -9 and full disks at every moment of checkpoints, transfers, backups and restores.")
         {
-            Minutes, Seed, Keys, Port, CrashPointsOf, Results,
+            Minutes, Seed, Keys, Port, CrashPointsOf,
         };
         crashPoints.SetAction(CrashPointsAsync);
         root.Add(crashPoints);
@@ -156,12 +156,11 @@ internal static partial class Program
             Seed = parsed.GetValue(Seed),
             Namespaces = parsed.GetValue(Network) switch { "namespaces" => true, "loopback" => false, _ => null },
             Folder = parsed.GetValue(Folder),
-            Results = parsed.GetValue(Results),
         };
         try
         {
             var result = await new ChaosRun(options, Console.Out).RunAsync(cancellation);
-            return Report(ChaosReport.Text(options, result), options.Results, result.Violations, result.Decided);
+            return Report(ChaosReport.Text(options, result), result.Violations, result.Decided);
         }
         catch (ChaosException e)
         {
@@ -184,8 +183,7 @@ internal static partial class Program
         {
             var result = await new CrashPointsRun(options, Console.Out).RunAsync(cancellation);
             return Report(
-                CrashPointsReport.Text(options, result), parsed.GetValue(Results),
-                result.Violation is { } violation ? [violation] : []);
+                CrashPointsReport.Text(options, result), result.Violation is { } violation ? [violation] : []);
         }
         catch (ChaosException e)
         {
@@ -199,7 +197,7 @@ internal static partial class Program
         {
             var run = new WatchersRun(TimeSpan.FromSeconds(parsed.GetValue(Stop)), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
-            return Report(text, parsed.GetValue(Results), violations);
+            return Report(text, violations);
         }
         catch (ChaosException e)
         {
@@ -217,7 +215,7 @@ internal static partial class Program
                 TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Steps) ?? [],
                 parsed.GetValue(Archive), Console.Out);
             var (text, findings) = await run.RunAsync(owner, cancellation);
-            return Report(text, parsed.GetValue(Results), findings.Violations, findings.Outcome.IsDecided);
+            return Report(text, findings.Violations, findings.Outcome.IsDecided);
         }
         catch (ChaosException e)
         {
@@ -225,8 +223,8 @@ internal static partial class Program
         }
     }
 
-    /// <summary>Tells the results of a run, and writes them to their page.</summary>
-    private static int Report(string text, string? page, IReadOnlyList<string> violations, bool isDecided = true)
+    /// <summary>Prints the results of a run, and returns its exit code.</summary>
+    private static int Report(string text, IReadOnlyList<string> violations, bool isDecided = true)
     {
         if (ReportedErrors.Read(ReportedErrors.Files()) is [_, ..] errors)
         {
@@ -235,7 +233,6 @@ internal static partial class Program
         }
 
         Console.WriteLine(text);
-        if (page is not null) ResultsPage.Write(page, text);
         foreach (var violation in violations) Console.Error.WriteLine("VIOLATION: " + violation);
         return new RunOutcome(violations.Count, isDecided).ExitCode;
     }
@@ -267,7 +264,7 @@ internal static partial class Program
         var keys = parsed.GetValue(Keys);
         try
         {
-            return Report(await measure(new SizeRun(keys, Console.Out, cancellation)), page: null, []);
+            return Report(await measure(new SizeRun(keys, Console.Out, cancellation)), []);
         }
         catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)
         {
@@ -282,7 +279,7 @@ internal static partial class Program
         {
             var (text, holds) = await new ConnectionFloodRun(
                 parsed.GetValue(Idle), parsed.GetValue(Noisy), parsed.GetValue(Files), tls, Console.Out).RunAsync();
-            return Report(text, parsed.GetValue(Results), holds ? [] : ["see the table above"]);
+            return Report(text, holds ? [] : ["see the table above"]);
         }
         catch (ChaosException e)
         {

@@ -73,11 +73,6 @@ internal static partial class Program
         Description = "Where data, logs and histories go, and stay."
     };
 
-    private static readonly Option<string?> Results = new("--results")
-    {
-        Description = "The Markdown file that gets the results."
-    };
-
     private static readonly Option<bool> Tls = new("--tls")
     {
         Description = "Connections are encrypted, and certificates exchanged between faults."

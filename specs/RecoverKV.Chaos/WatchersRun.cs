@@ -152,7 +152,7 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | {(_violations.Count == 0 ? "**no violation**" : $"**{_violations.Count} violations**")} |
             | Writes per second while the watcher was stopped | {written:N0} |
             | Peak memory of a node: before the stop, during the stop | {memory} |

@@ -32,16 +32,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         DefaultValueFactory = _ => Target.State,
     };
 
-    private readonly Option<string?> _results = new("--results")
-    {
-        Description = "The Markdown file that gets the results.",
-    };
-
     public async Task<int> RunAsync(string[] arguments)
     {
         var root = new RootCommand("Makes random requests to RecoverKV and to etcd, and compares.")
         {
-            _operations, _seed, _target, _results,
+            _operations, _seed, _target,
         };
         root.SetAction(CompareAsync);
         var parsed = root.Parse(arguments);
@@ -72,19 +67,12 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private async Task<int> CompareAsync(ParseResult options, CancellationToken cancellation)
     {
         var (requests, seed) = (options.GetValue(_operations), options.GetValue(_seed));
-        var (target, page) = (options.GetValue(_target), options.GetValue(_results));
+        var target = options.GetValue(_target);
         if (EtcdProcess.Missing() is { } missing) return Refuse(missing);
-        if (page is not null) ResultsPage.Check(page);
         var (tally, time) = (new Tally(), Stopwatch.StartNew());
         var difference = await CompareAsync(target, seed, requests, tally, cancellation);
         output.WriteLine(difference ?? $"RecoverKV answers as etcd does: {Report.Rate(tally, time.Elapsed)}");
-        if (page is not null)
-        {
-            var report = Report.Page(target, seed, requests, difference, tally, time.Elapsed);
-            output.WriteLine(report);
-            ResultsPage.Write(page, report);
-        }
-
+        output.WriteLine(Report.Page(target, seed, requests, difference, tally, time.Elapsed));
         return difference is null ? 0 : 1;
     }
 

@@ -22,20 +22,20 @@ internal static class Report
 
             ```sh
             {Command(target)} \
-              --operations {operations} --seed {seed} --results {ResultsPage.Location}
+              --operations {operations} --seed {seed}
             ```
 
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | **{(difference is null ? "no difference" : "a difference was found")}** |
             | Duration | {Rate(tally, elapsed)} |
 
             """));
         var counts = tally.Counts.Select(
             c => string.Create(CultureInfo.InvariantCulture, $"| {c.Name} | {c.Count:N0} |\n"));
-        page.Append(ResultsPage.Titled("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
+        page.Append(Reports.Titled("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
         return difference is null ? page.ToString() : $"{page}\n```\n{difference}\n```\n";
     }
 

@@ -27,11 +27,6 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         Description = "Only decoders with this text in their name."
     };
 
-    private readonly Option<string?> _results = new("--results")
-    {
-        Description = "The Markdown file that gets the results."
-    };
-
     private readonly Option<string?> _child = new("--child")
     {
         Description = "Works here, showing each input in this file.",
@@ -42,26 +37,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         var root = new RootCommand("Fuzzes every decoder of RecoverKV that bytes from outside reach.")
         {
-            _minutes, _seed, _only, _results, _child,
+            _minutes, _seed, _only, _child,
         };
-        root.SetAction(
-            parsed => parsed.GetValue(_child) is { } window ? Work(parsed, window) : Watch(arguments, parsed));
+        root.SetAction(parsed =>
+            parsed.GetValue(_child) is { } window ? Work(parsed, window) : new ChildProcess(arguments, output).Run());
         return root.Parse(arguments).Invoke(new InvocationConfiguration { Output = output, Error = error });
-    }
-
-    private int Watch(string[] arguments, ParseResult parsed)
-    {
-        try
-        {
-            if (parsed.GetValue(_results) is { } file) ResultsPage.Check(file);
-        }
-        catch (InvalidDataException e)
-        {
-            error.WriteLine(e.Message);
-            return 2;
-        }
-
-        return new ChildProcess(arguments, output).Run();
     }
 
     private int Work(ParseResult parsed, string file)
@@ -92,13 +72,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
         var found = tallies.Where(t => t.Found is not null).ToList();
         foreach (var tally in found) output.WriteLine(Report.Found(tally));
-        if (parsed.GetValue(_results) is { } results)
-        {
-            var report = Report.Page(tallies, minutes, parsed.GetValue(_seed));
-            output.WriteLine(report);
-            ResultsPage.Write(results, report);
-        }
-
+        output.WriteLine(Report.Page(tallies, minutes, parsed.GetValue(_seed)));
         return found.Count == 0 ? 0 : 1;
     }
 }

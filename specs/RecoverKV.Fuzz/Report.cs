@@ -32,13 +32,13 @@ internal static class Report
 
             ```sh
             dotnet run --project specs/RecoverKV.Fuzz -c Release -- \
-              --minutes {minutes} --seed {seed} --results {ResultsPage.Location}
+              --minutes {minutes} --seed {seed}
             ```
 
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | **{(found.Count == 0 ? "no failure" : "failures in " + string.Join(", ", found))}** |
             | Decoders | {tallies.Count:N0} |
             | Inputs | {tallies.Sum(t => t.Inputs):N0} |

@@ -53,16 +53,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             "With --seeds or --mutations: the number of parallel simulations. Default: 2, or 1 on a single CPU.",
     };
 
-    private readonly Option<string?> _results = new("--results")
-    {
-        Description = "With --seeds or --mutations: the Markdown file in which to write the results.",
-    };
-
     public int Run(string[] arguments)
     {
         var root = new RootCommand("Deterministic simulation of a RecoverKV cluster.")
         {
-            _seeds, _trace, _mutations, _bug, _faults, _build, _picture, _failures, _threads, _results,
+            _seeds, _trace, _mutations, _bug, _faults, _build, _picture, _failures, _threads,
         };
         root.SetAction(Do);
         var parsed = root.Parse(arguments);
@@ -90,22 +85,17 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         var mode = modes.Where(m => IsGiven(options, m)).ToList() is [var one]
             ? one
             : throw new WrongException("expected exactly one of --seeds FROM..TO, --trace SEED and --mutations");
-        Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads, _results]
+        Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads]
             : mode == _trace ? [_bug, _faults, _build, _picture]
-            : [_bug, _threads, _results];
-        Option[] others = [_bug, _faults, _build, _picture, _failures, _threads, _results];
+            : [_bug, _threads];
+        Option[] others = [_bug, _faults, _build, _picture, _failures, _threads];
         if (others.Except(fitting).FirstOrDefault(o => IsGiven(options, o)) is { } unfit)
             throw new WrongException($"{unfit.Name} cannot be combined with {mode.Name}");
-
-        // The command shown on the page would not reproduce such a run.
-        if (IsGiven(options, _results)
-            && new Option[] { _bug, _faults }.FirstOrDefault(o => IsGiven(options, o)) is { } unlike)
-            throw new WrongException($"--results cannot be combined with {unlike.Name}");
 
         if (mode == _mutations)
         {
             var only = Names<InjectedBugs>(options, _bug);
-            return MutationReport.Run(Threads(options), output, Page(options), only) ? 0 : 1;
+            return MutationReport.Run(Threads(options), output, only) ? 0 : 1;
         }
 
         var mistakes = Names<InjectedBugs>(options, _bug) ?? InjectedBugs.None;
@@ -133,20 +123,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             || !TryNumber(parts[^1], out var last) || first > last)
             throw new WrongException($"--seeds {text}: expected FROM..TO or one seed, as whole numbers");
         var threads = Threads(options);
-        var page = Page(options);
-        return runner.Run(first, last, threads, Count(options, _failures, 1), output,
-            page is null ? null : totals => page(RunReport.Text(first, last, threads, totals))) ? 0 : 1;
-    }
-
-    private Action<string>? Page(ParseResult options)
-    {
-        if (options.GetValue(_results) is not { } file) return null;
-        ResultsPage.Check(file);
-        return report =>
-        {
-            output.WriteLine(report);
-            ResultsPage.Write(file, report);
-        };
+        // The report's command would not repeat a run with a bug or with chosen faults.
+        Action<Totals>? report = IsGiven(options, _bug) || IsGiven(options, _faults)
+            ? null
+            : totals => output.WriteLine(RunReport.Text(first, last, threads, totals));
+        return runner.Run(first, last, threads, Count(options, _failures, 1), output, report) ? 0 : 1;
     }
 
     private int Threads(ParseResult options) => Count(options, _threads, Math.Min(2, Environment.ProcessorCount));

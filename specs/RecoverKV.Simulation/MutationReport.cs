@@ -4,14 +4,14 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>Searches for the common injected bugs, or for any single one, and reports the seeds that find them: on the
-/// console, and for <see cref="ResultsPage"/>.</summary>
+/// <summary>Searches for the common injected bugs, or for any single one, and reports the seeds that find them.
+/// </summary>
 internal static class MutationReport
 {
     private const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
 
     /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
-    public static bool Run(int threads, TextWriter output, Action<string>? write, InjectedBugs? only = null)
+    public static bool Run(int threads, TextWriter output, InjectedBugs? only = null)
     {
         var all = new List<(InjectedBugs Mistake, FoundMistake? Found)>();
         foreach (var mistake in only is { } bug ? [bug] : MutationSearch.Common)
@@ -21,7 +21,7 @@ internal static class MutationReport
             output.WriteLine(Line(mistake, found));
         }
 
-        write?.Invoke(Text(all, threads));
+        if (only is null) output.WriteLine(Text(all, threads));
         return all.All(m => m.Found is { WithoutIt: null });
     }
 
@@ -40,18 +40,17 @@ internal static class MutationReport
             ## Injected bugs
 
             ```sh
-            {Command} \
-              --results {ResultsPage.Location}
+            {Command}
             ```
 
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Simulator build id | `{BuildId.Value}` |
             | Runs | Up to {MutationSearch.MaxRuns} for each common bug, on {threads} threads |
             | Outcome | **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found** |
-            {ResultsPage.Titled("The seed that finds each bug", table.ToString())}
+            {Reports.Titled("The seed that finds each bug", table.ToString())}
             """);
     }
 

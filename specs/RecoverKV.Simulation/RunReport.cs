@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>The result of a run over many seeds, as a report for <see cref="ResultsPage"/>.</summary>
+/// <summary>The result of a run over many seeds, as a report in Markdown.</summary>
 internal static class RunReport
 {
     public static string Text(ulong first, ulong last, int threads, Totals totals)
@@ -13,8 +13,7 @@ internal static class RunReport
         text.Append("## Simulation\n\n");
         text.Append(CultureInfo.InvariantCulture, $"""
             ```sh
-            dotnet run --project specs/RecoverKV.Simulation -c Release -- --seeds {first}..{last} \
-              --results {ResultsPage.Location}
+            dotnet run --project specs/RecoverKV.Simulation -c Release -- --seeds {first}..{last}
             ```
 
 
@@ -25,7 +24,7 @@ internal static class RunReport
         Row("Item", "Result");
         text.Append("|---|---|\n");
         Row("Date", DateTime.UtcNow.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
-        Row("Build", ResultsPage.Build);
+        Row("Build", Reports.Build);
         Row("Simulator build id", $"`{BuildId.Value}`");
         Row("Seeds", $"{Number((long)first)} to {Number((long)last)}, {Number(total.Runs)} runs");
         Row("Outcome", failures.Count == 0 ? "**no violation**" : $"**{failures.Count} with a violation**");
@@ -49,7 +48,7 @@ internal static class RunReport
         Row("State transfers", Number(total.Transfers));
         var faults = Enum.GetValues<Faults>().Where(f => f != Faults.None)
             .Select(f => $"| {f} | {Number(total.Faults.GetValueOrDefault(f))} |\n");
-        text.Append(ResultsPage.Titled("Faults injected", "| Fault | Count |\n|---|---|\n" + string.Concat(faults)));
+        text.Append(Reports.Titled("Faults injected", "| Fault | Count |\n|---|---|\n" + string.Concat(faults)));
         if (failures.Count > 0)
         {
             text.Append("\n| Seed | Violation |\n|---|---|\n");

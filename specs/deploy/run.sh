@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Follows deploy.md and backup.md, command by command, on machines made of Linux namespaces. Run it as root on Debian.
 # Usage: specs/deploy/run.sh [CHECKOUT [check|archive]]
-# CHECKOUT has its packages built already (default: a new clone of HEAD).
+# CHECKOUT has its packages built already. The default is a new clone of HEAD, with those in the directory PACKAGES if
+# that is set.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
@@ -10,7 +11,7 @@ checkout=$(realpath "${1:-$work/checkout}")
 if [ $# -eq 0 ]; then
   git clone --quiet "file://$(git -C "$here" rev-parse --show-toplevel)" "$checkout"
   # The page's first command needs NuGet, so it runs outside the namespaces.
-  (cd "$checkout" && packaging/build.sh)
+  if [ -n "${PACKAGES-}" ]; then cp -R "$PACKAGES/." "$checkout/artifacts"; else "$checkout/packaging/build.sh"; fi
 fi
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/recoverkv
 PATH=$PATH:$cache/prometheus/usr/bin:$cache/seaweedfs/bin

@@ -5,11 +5,11 @@ cd "$(dirname "$0")/../.."
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv
 tools=$cache/helm-4-kubernetes-1.34
 PATH=$PATH:$tools/bin:$cache/seaweedfs/bin
-skip() { echo "skipped the Helm chart: $1"; exit 0; }
+fail() { echo "cannot check the Helm chart: $1" >&2; exit 2; }
 
-[ "$(id -u)" -eq 0 ] || skip "its network namespaces need root"
+[ "$(id -u)" -eq 0 ] || fail "its network namespaces need root"
 if ! type -P helm kubectl kube-apiserver kube-controller-manager > /dev/null; then
-  type -P micromamba > /dev/null || skip "helm or Kubernetes is missing, and so is micromamba, which would install them"
+  type -P micromamba > /dev/null || fail "helm or Kubernetes is missing, and so is micromamba, which would install them"
   micromamba create -y -q -p "$tools" -c conda-forge kubernetes-helm=4 kubernetes-client=1.34 kubernetes-server=1.34
 fi
 type -P weed > /dev/null || micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs

@@ -20,7 +20,7 @@ internal static class CrashPointsReport
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- crash-points \
-              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results {ResultsPage.Location}
+              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed}
             ```
 
             Three nodes with {options.Keys:N0} keys, and {NumberedWrites.Callers} callers that write.
@@ -28,7 +28,7 @@ internal static class CrashPointsReport
             | Item | Result |
             |---|---|
             | Date | {result.Began:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | **{outcome}** |
             | Duration | {result.Took.TotalMinutes:F1} minutes |
             | Rounds | {result.Rounds.Count:N0}, of which {inTime:N0} hit the operation in progress |
@@ -50,6 +50,6 @@ internal static class CrashPointsReport
             table.Append(CultureInfo.InvariantCulture, $"| {well[(well.Length - 1) / 2]:F1} | {well[^1]:F1} |\n");
         }
 
-        return text + ResultsPage.Titled("Recovery time by fault, in seconds", table.ToString());
+        return text + Reports.Titled("Recovery time by fault, in seconds", table.ToString());
     }
 }

@@ -8,19 +8,18 @@ namespace RecoverKV.Chaos.S3;
 /// <summary>What the proxy has seen. <see cref="S3Command"/> prints it when it is ready, and when it ends.</summary>
 internal sealed record S3Traffic(int Requests, int LaterPages);
 
-/// <summary><c>s3 ADDRESS CREDENTIALS [--reliable] [--certificate FILE]</c></summary>
+/// <summary><c>s3 ADDRESS CREDENTIALS [--certificate FILE]</c></summary>
 internal static class S3Command
 {
     public static Command Create()
     {
         var address = new Argument<string>("ADDRESS") { Description = "The proxy's IP address and port." };
         var credentials = new Argument<string>("CREDENTIALS") { Description = "The credentials file to write." };
-        var reliable = new Option<bool>("--reliable") { Description = "The proxy injects no faults." };
         var tls = new Option<string?>("--certificate") { Description = "NAME.pem, beside NAME.key, for HTTPS." };
         var command = new Command(
             "s3", $"Serves the bucket \"{S3Server.Bucket}\" behind a faulty proxy, until standard input ends.")
         {
-            address, credentials, reliable, tls,
+            address, credentials, tls,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -30,7 +29,7 @@ internal static class S3Command
             using var server = new S3Server();
             await using var proxy =
                 await FaultyProxy.StartAsync(server, IPEndPoint.Parse(parsed.GetRequiredValue(address)), certificate);
-            if (!parsed.GetValue(reliable)) proxy.Faults = FaultyProxy.Unreliable;
+            proxy.Faults = FaultyProxy.Unreliable;
             await File.WriteAllTextAsync(parsed.GetRequiredValue(credentials), S3Server.Credentials, cancellation);
             ReportingProcess.Tell(new S3Traffic(proxy.Requests, proxy.LaterPages));
             await Task.Run(Console.In.ReadToEnd, cancellation).WaitAsync(cancellation);

@@ -23,7 +23,7 @@ internal sealed class SizeTable(TextWriter output)
         dotnet run --project specs/RecoverKV.Chaos -c Release -- {arguments}
         ```
 
-        Measured on {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC. Build: {ResultsPage.Build}. Three nodes with the default
+        Measured on {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC. Build: {Reports.Build}. Three nodes with the default
         settings share one machine with {Environment.ProcessorCount} cores with the load generator. Keys have 16 bytes
         and values 100 bytes; overwrites pick keys in random order. Full load is {LargeStore.FullLoad:N0} callers, and
         steady load is {LargeStore.Rate:N0} puts per second. At the end all replicas were equal and had one revision for

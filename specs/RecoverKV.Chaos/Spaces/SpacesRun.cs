@@ -97,7 +97,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- spaces{(hasArchive ? " --archive" : "")} \
-              --minutes {time.TotalMinutes:0.##} --seed {seed}{steps} --results {ResultsPage.Location}
+              --minutes {time.TotalMinutes:0.##} --seed {seed}{steps}
             ```
 
             {Members} members and {Spares} spares with TLS, on one machine with {Environment.ProcessorCount} cores.
@@ -106,7 +106,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool has
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | Build | {ResultsPage.Build} |
+            | Build | {Reports.Build} |
             | Outcome | **{_findings.Outcome}** |
             | Duration | {duration.TotalMinutes:F1} minutes |
             {_findings.Rows}

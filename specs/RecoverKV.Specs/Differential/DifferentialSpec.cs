@@ -55,7 +55,6 @@ public sealed class DifferentialSpec
     [InlineData("--operations", "many")]
     [InlineData("--seed", "-1")]
     [InlineData("--target", "other")]
-    [InlineData("--results", "no/such/folder/page.md")]
     [InlineData("--no-such-option")]
     public async Task Bad_input_gets_one_line_and_exit_code_2(params string[] arguments)
     {

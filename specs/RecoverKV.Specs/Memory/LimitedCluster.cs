@@ -12,6 +12,10 @@ namespace RecoverKV.Specs.Memory;
 /// original's gRPC service.</summary>
 internal sealed class LimitedCluster : IAsyncDisposable
 {
+    // The nodes share their CPUs with the load, so with the default a hand-over to an idle node would be right.
+    private static readonly string ToleratedDelay =
+        Environment.GetEnvironmentVariable("RECOVERKV_SPEC_TOLERATED_DELAY") ?? "1m";
+
     private readonly TemporaryFolder _folder = new();
     private readonly List<Process> _nodes = [];
 
@@ -29,8 +33,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
                   data = "{{_folder.File($"{port}")}}"
                   durability = os
                   log-level = INFO
-                  # The nodes share their CPUs with the load, so a hand-over to an idle node would be right.
-                  tolerated-delay = 1m
+                  {{(HasDefaultDelay ? "" : $"tolerated-delay = {ToleratedDelay}")}}
                   memory-limit = {{(nodes == 1 ? "auto" : $"{limitMiB}MiB")}}
                   etcd { enabled = on, port = {{port + 1}} }
                   grpc { enabled = on, port = {{port + 2}}, user = root }
@@ -48,6 +51,8 @@ internal sealed class LimitedCluster : IAsyncDisposable
             _nodes[^1].BeginErrorReadLine();
         }
     }
+
+    public static bool HasDefaultDelay => ToleratedDelay == "default";
 
     public int[] Ports { get; }
 

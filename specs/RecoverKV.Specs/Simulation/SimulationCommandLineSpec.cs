@@ -32,12 +32,9 @@ public class SimulationCommandLineSpec
     [InlineData("--seeds", "1", "--bug", "NoEpochGate OrphansKept")]
     [InlineData("--seeds", "1", "--threads", "0")]
     [InlineData("--seeds", "1", "--failures", "many")]
-    [InlineData("--seeds", "1", "--results", "no/such/folder/page.md")]
     [InlineData("--seeds", "1", "--build", "abc")]
     [InlineData("--seeds", "1", "--trace", "1")]
-    [InlineData("--trace", "1", "--results", "page.md")]
     [InlineData("--mutations", "--faults", "None")]
-    [InlineData("--seeds", "1", "--bug", "NoEpochGate", "--results", "page.md")]
     [InlineData("--no-such-option")]
     [InlineData]
     public void Bad_input_gets_one_line_and_exit_code_2(params string[] arguments)
@@ -50,15 +47,12 @@ public class SimulationCommandLineSpec
     }
 
     [Fact]
-    public void A_run_writes_its_row_of_the_page()
+    public void A_run_prints_its_report()
     {
-        using var folder = new TemporaryFolder();
-        var page = folder.File("page.md");
-        var (code, output, error) = Run("--seeds", "7..8", "--results", page);
+        var (code, output, error) = Run("--seeds", "7..8");
         Assert.Equal((0, ""), (code, error));
         Assert.Contains("2 runs, 0 failures", output, StringComparison.Ordinal);
-        var text = File.ReadAllText(page);
-        Assert.Matches(@"\| Simulation \| [\d-]+ \| \*\*no violation\*\* \| `dotnet run .* --seeds 7..8` \|", text);
+        Assert.Contains("| Outcome | **no violation** |", output, StringComparison.Ordinal);
         Assert.Contains($"| Simulator build id | `{BuildId.Value}` |", output, StringComparison.Ordinal);
         Assert.Contains("| Seeds | 7 to 8, 2 runs |", output, StringComparison.Ordinal);
     }
