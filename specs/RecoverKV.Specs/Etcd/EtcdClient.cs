@@ -1,3 +1,4 @@
+using System.Net.Security;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -6,21 +7,20 @@ using RecoverKV.Server.Etcd.Api;
 namespace RecoverKV.Specs.Etcd;
 
 /// <summary>A gRPC and an HTTP client of etcd's API on a loopback port. Every call has a deadline.</summary>
-internal sealed class EtcdClient(int port) : IDisposable
+internal sealed class EtcdClient(int port, SslClientAuthenticationOptions? tls = null) : IDisposable
 {
     private Metadata? _metadata;
 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
-        $"http://127.0.0.1:{port}",
+        AddressOf(port, tls),
         new()
         {
             MaxReceiveMessageSize = null,
-            HttpHandler = new SocketsHttpHandler { UseProxy = false },
+            HttpHandler = Handler(tls),
             DisposeHttpClient = true,
         });
 
-    public HttpClient Http { get; } =
-        new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+    public HttpClient Http { get; } = new(Handler(tls)) { BaseAddress = AddressOf(port, tls) };
 
     public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -85,6 +85,12 @@ internal sealed class EtcdClient(int port) : IDisposable
         _channel.Dispose();
         Http.Dispose();
     }
+
+    private static Uri AddressOf(int port, SslClientAuthenticationOptions? tls) =>
+        new($"{(tls is null ? "http" : "https")}://127.0.0.1:{port}");
+
+    private static SocketsHttpHandler Handler(SslClientAuthenticationOptions? tls) =>
+        new() { UseProxy = false, SslOptions = tls };
 
     private static Method<IMessage, TResponse> Method<TResponse>(MethodType type, string name)
         where TResponse : class, IMessage<TResponse>, new() => new(

@@ -15,12 +15,13 @@ namespace RecoverKV.Specs.Release;
 internal sealed class UpgradedNode(
     string name, int port, int etcdPort, TemporaryFolder folder, ITestOutputHelper output) : IAsyncDisposable
 {
-    // The journal keeps little for peers, so that a node without data needs a state transfer, which is logged at INFO.
-    private static readonly string[] Settings =
-        ["--set", "recoverkv.log-memory=256KiB", "--set", "recoverkv.log.keep=0B", "--set", "recoverkv.log-level=INFO"];
-
     private Process? _process;
     private string[] _options = [];
+
+    /// <summary>The options that change defaults. Unless they are replaced, the journal keeps little for peers, so that
+    /// a node without data needs a state transfer, which is logged at INFO.</summary>
+    public string[] Settings { get; init; } =
+        ["--set", "recoverkv.log-memory=256KiB", "--set", "recoverkv.log.keep=0B", "--set", "recoverkv.log-level=INFO"];
 
     public string Name => name;
 
@@ -41,7 +42,7 @@ internal sealed class UpgradedNode(
     private string[] EtcdOptions => ["--set", "recoverkv.etcd.enabled=on", "--set", $"recoverkv.etcd.port={etcdPort}"];
 
     /// <summary>Writes the file that both releases start from.</summary>
-    public void Configure(IEnumerable<UpgradedNode> members, string settings = "")
+    public void Configure(IEnumerable<UpgradedNode> members, string settings = "", string topLevel = "")
     {
         var file = folder.File($"{name}.conf");
         File.WriteAllText(file, $$"""
@@ -51,6 +52,7 @@ internal sealed class UpgradedNode(
               data = "{{Data}}"
               {{settings}}
             }
+            {{topLevel}}
             """);
         _options = ["--config", file];
     }
