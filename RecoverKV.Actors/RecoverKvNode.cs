@@ -287,7 +287,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Ends at once, as a crash would, but lets go of the data folder and the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        _owner.Restart("the node was disposed");
+        // Without a reason, nothing is logged: the owner wants this end.
+        _owner.Restart("");
         await Completion.ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);
     }
 

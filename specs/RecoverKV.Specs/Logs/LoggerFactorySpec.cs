@@ -30,7 +30,9 @@ public sealed class LoggerFactorySpec : IAsyncLifetime
         var node = await StartAndPutAsync();
         await using (var client = await RunningNodes.ConnectAsync([node.Settings.Self.Port]))
             await client.CheckpointAsync("a");
-        await node.DisposeAsync();
+        var peer = new Akka.Actor.Address("akka.tcp", "recoverkv", "127.0.0.1", 1);
+        node.System.EventStream.Publish(new Akka.Remote.ThisActorSystemQuarantinedEvent(peer, peer));
+        await node.Completion;
         var events = new List<Logged>();
         while (_provider.Events.Reader.TryRead(out var logged)) events.Add(logged);
 
@@ -42,6 +44,17 @@ public sealed class LoggerFactorySpec : IAsyncLifetime
         Assert.Contains(events, e => e is { Category: "Akka", Id.Id: 9000 });
         Assert.Equal(1L, events.Last(e => e.Id.Name == "CheckpointWritten").Fields["keys"]);
         Assert.Contains(events, e => e.Id.Name == "RestartRequired");
+    }
+
+    [Fact]
+    public async Task A_node_that_its_owner_disposes_asks_for_no_restart()
+    {
+        await (await StartAndPutAsync()).DisposeAsync();
+
+        var events = new List<string?>();
+        while (_provider.Events.Reader.TryRead(out var logged)) events.Add(logged.Id.Name);
+        Assert.Contains("SequencerElected", events);
+        Assert.DoesNotContain("RestartRequired", events);
     }
 
     [Fact]

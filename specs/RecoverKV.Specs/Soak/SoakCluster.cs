@@ -18,7 +18,10 @@ internal sealed class SoakCluster : IAsyncDisposable
 
     // Beside errors, these warnings mean a bug or lost data.
     private static readonly string[] Faults =
-        [" ERROR ", "EndpointError]", "SequencerFailed]", "NodeRestarting]", "DigestsDiffer]", "ArchiveHole]"];
+    [
+        " ERROR ", "EndpointError]", "SequencerFailed]", "NodeRestarting]", "RestartRequired]", "DigestsDiffer]",
+        "ArchiveHole]",
+    ];
 
     private readonly Dictionary<string, int> _etcdPorts = new() { [DefaultSpace] = Ports.Next(3) };
     private readonly SslStreamCertificateContext _certificate;
