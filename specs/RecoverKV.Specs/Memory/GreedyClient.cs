@@ -69,9 +69,13 @@ internal sealed class GreedyClient(int port, string token)
         EtcdAsync("watches", 100, async (etcd, _) =>
         {
             using var stream = etcd.Stream<Api.WatchResponse>("etcdserverpb.Watch/Watch");
-            for (var i = 0; i < 100; i++)
-                await stream.RequestStream.WriteAsync(
-                    new Api.WatchRequest { CreateRequest = new() { Key = B($"watched/{i % 10}") } }, end);
+            // A write to a stream that the node has ended fails as cancelled. The node's status comes with the read.
+            var unwritten = await Record.ExceptionAsync(async () =>
+            {
+                for (var i = 0; i < 100; i++)
+                    await stream.RequestStream.WriteAsync(
+                        new Api.WatchRequest { CreateRequest = new() { Key = B($"watched/{i % 10}") } }, end);
+            });
             while (await stream.ResponseStream.MoveNext(end))
             {
                 var response = stream.ResponseStream.Current;
@@ -80,7 +84,7 @@ internal sealed class GreedyClient(int port, string token)
                 if (response.Events.Count > 0) Count(Outcome.Of("watches", null));
             }
 
-            throw new EndOfStreamException("the node has ended the stream without an error");
+            throw new EndOfStreamException("the node has ended the stream without an error", unwritten);
         }, end));
 
     private async Task NativeAsync(int number, CancellationToken end)
