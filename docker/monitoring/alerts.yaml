@@ -132,7 +132,7 @@ groups:
         annotations:
           summary: 1% of {{ $labels.kind }} requests take more than 500 ms.
           action: Compare the journal sync time, CPU and GC pauses of the nodes. Writes wait for the in-sync ones.
-          runbook: docs/operate/deploy.md#requirements
+          runbook: docs/operate/latency.md
 
   - name: recoverkv-resources
     rules:
@@ -143,7 +143,7 @@ groups:
         annotations:
           summary: 1% of the journal syncs of {{ $labels.instance }} take more than 250 ms.
           action: Move other I/O off the node's disk, or give it a faster one. It delays writes while it is in-sync.
-          runbook: docs/operate/deploy.md#requirements
+          runbook: docs/operate/latency.md
 
       # A sync that never ends is in no histogram.
       - alert: RecoverKVDiskHung
