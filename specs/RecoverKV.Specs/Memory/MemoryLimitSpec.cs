@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Grpc.Core;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -57,16 +58,32 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         return await RecoverKvClient.ConnectAsync(address, GreedyClient.AsRoot);
     }
 
-    private static async Task KeepAliveAsync(EtcdClient etcd, CancellationToken end)
+    // With the default tolerated-delay, the loaded node may fall behind outside the in-sync set. It then fails a
+    // keep-alive after 3 s, and the lease must survive at the next node, where etcd's clients would continue.
+    private async Task KeepAliveAsync(int[] ports, int node, CancellationToken end)
     {
-        var request = new Api.LeaseKeepAliveRequest { ID = await etcd.GrantAsync(5) };
-        using var stream = etcd.Stream<Api.LeaseKeepAliveResponse>("etcdserverpb.Lease/LeaseKeepAlive");
-        do
+        using var first = new EtcdClient(ports[node % 3] + 1) { Limit = TimeSpan.FromMinutes(10) };
+        var token = await first.LoginAsync("root", "root");
+        var request = new Api.LeaseKeepAliveRequest { ID = await first.With(token).GrantAsync(5) };
+        for (var last = node + (LimitedCluster.HasDefaultDelay ? 10 : 0); ; node++)
         {
-            await Task.Delay(1000, CancellationToken.None);
-            Assert.Equal(5, (await stream.AskAsync(request)).TTL);
+            using var etcd = new EtcdClient(ports[node % 3] + 1) { Limit = first.Limit };
+            using var stream = etcd.With(token).Stream<Api.LeaseKeepAliveResponse>("etcdserverpb.Lease/LeaseKeepAlive");
+            try
+            {
+                while (true)
+                {
+                    var isLast = end.IsCancellationRequested;
+                    Assert.Equal(5, (await stream.AskAsync(request)).TTL);
+                    if (isLast) return;
+                    await Task.Delay(1000, CancellationToken.None);
+                }
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && node < last)
+            {
+                output.WriteLine($"the keep-alives move to the next node: {e.Status.Detail}");
+            }
         }
-        while (!end.IsCancellationRequested);
     }
 
     // No election, and no replica dropped. The epoch cannot show that, because the sequencer also begins a new view to
@@ -98,9 +115,8 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         foreach (var (round, loads) in rounds.Index())
         {
             var port = cluster.Ports[round % 3];
-            using var other = new EtcdClient(port + 1) { Limit = TimeSpan.FromMinutes(10) };
             using var end = new CancellationTokenSource();
-            var lease = KeepAliveAsync(other.With(await other.LoginAsync("root", "root")), end.Token);
+            var lease = KeepAliveAsync(cluster.Ports, round, end.Token);
             await LoadAsync(port, loads, seconds: loads.Length == 1 ? 7 : 15);
             await end.CancelAsync();
 
