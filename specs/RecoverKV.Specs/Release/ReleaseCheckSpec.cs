@@ -68,6 +68,17 @@ public sealed class ReleaseCheckSpec : IDisposable
     }
 
     [ProgramFact("python3", Remedy)]
+    public async Task An_interrupted_repeat_resumes_with_all_its_checks()
+    {
+        await CreateAsync();
+        Assert.Equal((0, "build gate one two"), await RunAsync());
+        Write("TestResults/kill-one", "");
+
+        Assert.Equal((137, "one"), await RunAsync("one", "two"));
+        Assert.Equal((0, "one two"), await RunAsync());
+    }
+
+    [ProgramFact("python3", Remedy)]
     public async Task A_change_outside_the_product_keeps_the_packages()
     {
         var first = await CreateAsync();
