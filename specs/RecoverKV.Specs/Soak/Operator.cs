@@ -1,3 +1,4 @@
+using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Archive;
 
 namespace RecoverKV.Specs.Soak;
@@ -19,7 +20,7 @@ internal sealed class Operator(SoakCluster cluster, string[] spaces)
     public async Task WorkAsync(int round)
     {
         await ReplaceScratchSpaceAsync(round);
-        if (round % RoundsPerRestart == 2) await cluster.RestartAsync(kill: round / RoundsPerRestart % 2 == 1);
+        if (round % RoundsPerRestart == 2) await RestartAsync(round / RoundsPerRestart);
         await ScrapeAsync();
         await AwaitArchiveAsync();
         cluster.AssertNoFaults();
@@ -31,6 +32,19 @@ internal sealed class Operator(SoakCluster cluster, string[] spaces)
         await using var client = await cluster.ConnectAsync(space);
         await TestArchive.PutAsync(client, "archived", "v");
     }));
+
+    // Gracefully and by kill -9 in turn, twice as the default space's sequencer and then twice as its follower.
+    private async Task RestartAsync(int number)
+    {
+        if (number / 2 % 2 == 0)
+        {
+            await Poll.UntilAsync(
+                () => cluster.Admin.GetStatusAsync(), status => status.Nodes.All(node => node.Mode == NodeMode.Alive));
+            await cluster.Admin.MoveSequencerAsync(cluster.Restarted.Name);
+        }
+
+        await cluster.RestartAsync(kill: number % 2 == 1);
+    }
 
     // The data of a deleted space would be kept for a day, so it is erased one round later.
     private async Task ReplaceScratchSpaceAsync(int round)
