@@ -63,7 +63,8 @@ internal sealed class Operator(SoakCluster cluster, string[] spaces)
         foreach (var node in SoakCluster.Steady)
         {
             using var etcd = cluster.Etcd(SoakCluster.DefaultSpace, node);
-            Assert.Empty((await etcd.StatusAsync()).Errors);
+            // A node has no leader for a moment in each view change, such as the one that readmits the restarted node.
+            await Poll.UntilAsync(() => etcd.StatusAsync(), status => status.Errors.Count == 0);
             Assert.Contains("space_keys", await etcd.Http.GetStringAsync("/metrics"));
         }
     }
