@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using RecoverKV.Chaos.Cluster;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -91,7 +92,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         {
             for (var i = 0; i < pids.Length; i++)
                 _growth = Math.Max(_growth, (Memory.ResidentOf(pids[i]) - before[i]) / 1024 / 1024);
-            if (clock.Elapsed >= Hold / 4) back ??= KillAsync(client, nodes.Single(n => n.Node == victim));
+            if (clock.Elapsed >= Hold / 4) back ??= KillAsync(nodes.Single(n => n.Node == victim));
         }
 
         _back.Add(await back);
@@ -99,14 +100,23 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         await Task.WhenAll(flood);
     }
 
-    /// <returns>The seconds until a new process of the node serves; null if none does in time.</returns>
-    private static async Task<double?> KillAsync(RecoverKvClient client, NodeStatus victim)
+    /// <returns>The seconds until a new process of the node serves a new client; null if none does in time.</returns>
+    /// <remarks>The client is a process of its own, because this one is too busy flooding to shake hands.</remarks>
+    private async Task<double?> KillAsync(NodeStatus victim)
     {
+        var pem = TlsOptions();
+        var status = Commands.Program(
+            "recoverkv",
+            [
+                "status", "--json", "--contact", $"127.0.0.1:{Port},127.0.0.1:{Port + 1},127.0.0.1:{Port + 2}",
+                .. tls ? (string[])["--cacert", pem.Authority, "--cert", pem.Certificate!, "--key", pem.Key!] : [],
+            ]);
         Signals.Send(victim.ProcessId, Signals.Kill);
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < Timeout - Hold / 4; await Task.Delay(200))
         {
-            var nodes = (await client.GetStatusAsync()).Nodes;
-            if (nodes.Any(n => n.Node == victim.Node && n.ProcessId != victim.ProcessId && n.IsServing))
+            if ((await Commands.TryAsync(status)).Output is not [_, ..] json) continue;
+            var node = JsonNode.Parse(json)!["nodes"]!.AsArray().Single(n => (string?)n!["id"] == victim.Node)!;
+            if ((int?)node["pid"] != victim.ProcessId && (bool?)node["isServing"] == true)
                 return clock.Elapsed.TotalSeconds;
         }
 
