@@ -20,7 +20,7 @@ internal sealed class Ledger(SoakCluster cluster, string space, RecoverKvClient 
     {
         // Random bytes cannot be compressed.
         var (slot, value) = (round % _acknowledged.Length, new byte[valueBytes]);
-        Random.Shared.NextBytes(value);
+        new Random(round).NextBytes(value);
         var result = await client.CompareAndSetAsync($"ledger/{slot}", value, _acknowledged[slot].Uid);
         Assert.True(result.Applied, $"ledger/{slot} in {space} is not the write {_acknowledged[slot].Uid}");
         _acknowledged[slot] = (result.Uid, value);
