@@ -44,14 +44,14 @@ internal sealed class ConnectionAcceptor(
 
     /// <summary>What the other side says first, once it has proven it; null if it is refused.</summary>
     internal async Task<AcceptedConnection?> HandshakeAsync(
-        Socket socket, FrameReader incoming, Action begun, CancellationToken limit)
+        Socket socket, FrameReader incoming, CancellationToken limit)
     {
         try
         {
             var stream = Interlocked.Increment(ref _handshakes) <= MaxHandshakesOnLoop && NodeThreads.Loop is null
                 ? new AcceptedStream(socket, _peers)
                 : NodeSockets.StreamOf(socket);
-            var accepted = await HandshakeAsync(socket, stream, incoming, begun, limit).ConfigureAwait(false);
+            var accepted = await HandshakeAsync(socket, stream, incoming, limit).ConfigureAwait(false);
             if (accepted is not null) (stream as AcceptedStream)?.Take(accepted.Request.Role);
             return accepted;
         }
@@ -62,15 +62,13 @@ internal sealed class ConnectionAcceptor(
     }
 
     private async Task<AcceptedConnection?> HandshakeAsync(
-        Socket socket, Stream stream, FrameReader incoming, Action begun, CancellationToken limit)
+        Socket socket, Stream stream, FrameReader incoming, CancellationToken limit)
     {
         Secured? secured = null;
         AcceptedConnection? accepted = null;
         try
         {
-            var speaksTls = await SpeaksTlsAsync(socket, stream, limit).ConfigureAwait(false);
-            begun();
-            if (speaksTls)
+            if (await SpeaksTlsAsync(socket, stream, limit).ConfigureAwait(false))
             {
                 secured = await SecureAsync(socket, stream, limit).ConfigureAwait(false);
                 if (secured is null) return null;

@@ -227,7 +227,10 @@ internal sealed class SocketTransport : Transport
         }
 
         var incoming = _clients.NewReader();
-        var accepted = await _handshakes.ListenAsync(socket, GreetAsync, _acceptor.WarnAtLimit).ConfigureAwait(false);
+        // The loop that accepts connections does not do the work of a handshake itself.
+        var accepted = await _handshakes
+            .ListenAsync(socket, limit => NodeThreads.StartAsync(() => GreetAsync(limit)), _acceptor.WarnAtLimit)
+            .ConfigureAwait(false);
         if (accepted is null) return;
         try
         {
@@ -278,9 +281,8 @@ internal sealed class SocketTransport : Transport
             await accepted.Stream.DisposeAsync().ConfigureAwait(false);
         }
 
-        // The loop that accepts connections does not do the work of a handshake itself.
-        Task<AcceptedConnection?> GreetAsync(Action begun, CancellationToken limit) =>
-            NodeThreads.StartAsync(() => _acceptor.HandshakeAsync(socket, incoming, begun, limit));
+        Task<AcceptedConnection?> GreetAsync(CancellationToken limit) =>
+            _acceptor.HandshakeAsync(socket, incoming, limit);
     }
 
     private long SizeOf(string setting) =>

@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.Network;
 
 /// <summary>
 /// Accepted connections that have not sent their handshake yet. Each has a few seconds to do so. When too many are
-/// waiting, an old one is closed, so that silent connections cannot keep others out. Thread-safe.
+/// waiting, the oldest is closed, so that silent connections cannot keep others out. Thread-safe.
 /// </summary>
 /// <param name="maxWaiting">The maximum number of waiting connections.</param>
 /// <param name="timeout">How long a connection may stay silent.</param>
@@ -18,10 +18,9 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, Connec
     /// <summary>What a connection comes to by what is said over it; default if nothing in time, or by a failure. Then
     /// it is closed.</summary>
     /// <param name="connection">Just accepted.</param>
-    /// <param name="talk">What is said: it is cancelled when its time is over. It reports the first bytes.</param>
+    /// <param name="talk">What is said: it is cancelled when its time is over.</param>
     /// <param name="crowdedOut">Called if another must make place for it.</param>
-    internal async Task<T?> ListenAsync<T>(
-        Socket connection, Func<Action, CancellationToken, Task<T?>> talk, Action crowdedOut)
+    internal async Task<T?> ListenAsync<T>(Socket connection, Func<CancellationToken, Task<T?>> talk, Action crowdedOut)
         where T : class
     {
         // All are silent until they leave, so there is always a place.
@@ -30,7 +29,7 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, Connec
         try
         {
             using var limit = new CancellationTokenSource(timeout + (delays?.Longest ?? default), NodeThreads.Time);
-            said = await talk(place.Begin, limit.Token).ConfigureAwait(false);
+            said = await talk(limit.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException
             or OperationCanceledException or InvalidDataException)

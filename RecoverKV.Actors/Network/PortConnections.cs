@@ -4,8 +4,6 @@ namespace RecoverKV.Actors.Network;
 /// Admits connections to the places of a port. A connection is silent until it has sent its first request.
 /// The oldest silent one gives way to a new one, so that silent connections cannot lock out others. Thread-safe.
 /// </summary>
-/// <remarks>A TLS handshake takes longer than a flood needs to replace all silent connections. Those that have sent
-/// bytes therefore give way only while they are more than half of the silent ones.</remarks>
 /// <param name="maxConnections">The number of places.</param>
 internal sealed class PortConnections(int maxConnections)
 {
@@ -14,9 +12,6 @@ internal sealed class PortConnections(int maxConnections)
     private readonly HashSet<Place> _open = [];
     private readonly LinkedList<Place> _silent = new();
     private readonly ConnectionShares _shares = new();
-
-    // The silent connections that have sent bytes.
-    private int _begun;
 
     private int FreeOrSilent => maxConnections - _open.Count + _silent.Count;
 
@@ -34,14 +29,12 @@ internal sealed class PortConnections(int maxConnections)
         }
     }
 
-    /// <summary>Closes the oldest of the larger group: those that have sent bytes, or the others. Returns false if no
-    /// connection is silent.</summary>
+    /// <summary>Returns false if no connection is silent.</summary>
     public bool CloseOldestSilent()
     {
         lock (_gate)
         {
-            var ofBegun = 2 * _begun > _silent.Count;
-            if (_silent.FirstOrDefault(place => place.HasBegun == ofBegun) is not { } oldest) return false;
+            if (_silent.First?.Value is not { } oldest) return false;
             oldest.GiveWay();
             return true;
         }
@@ -63,29 +56,11 @@ internal sealed class PortConnections(int maxConnections)
             port._open.Add(this);
         }
 
-        internal bool HasBegun { get; private set; }
-
-        /// <summary>Notes that the connection has sent its first bytes.</summary>
-        public void Begin()
-        {
-            lock (_port._gate)
-            {
-                if (_silence.List is null || HasBegun) return;
-                HasBegun = true;
-                _port._begun++;
-            }
-        }
-
         /// <summary>Notes that the connection has sent a request.</summary>
         public void EndSilence()
         {
             if (_silence.List is null) return;
-            lock (_port._gate)
-            {
-                if (_silence.List is null) return;
-                _port._silent.Remove(_silence);
-                if (HasBegun) _port._begun--;
-            }
+            lock (_port._gate) _silence.List?.Remove(_silence);
         }
 
         /// <summary>Frees the place. Returns false if the connection has left or given way before.</summary>
@@ -103,8 +78,7 @@ internal sealed class PortConnections(int maxConnections)
         {
             lock (_port._gate)
             {
-                while (_silence.List is { First.Value: var oldest, Count: var count } && count > _port._maxSilent)
-                    oldest.GiveWay();
+                while (_silence.List is not null && _port._silent.Count > _port._maxSilent) _port.CloseOldestSilent();
             }
         }
 

@@ -124,7 +124,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         }
 
         var client = await _handshakes.ListenAsync(
-            socket, (begun, timeout) => ShakeHandsAsync(socket, begun, timeout), WarnOfTooManyConnections);
+            socket, timeout => ShakeHandsAsync(socket, timeout), WarnOfTooManyConnections);
         if (client is null) return;
         try
         {
@@ -143,7 +143,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         $"Too many connections; closing some. This process is limited to {_descriptors.Limit} open files (ulimit -n).");
 
     /// <summary>Returns the connection once it has proven to be an Akka.Remote client, or null to refuse it.</summary>
-    private async Task<AcceptedClient?> ShakeHandsAsync(Socket socket, Action begun, CancellationToken timeout)
+    private async Task<AcceptedClient?> ShakeHandsAsync(Socket socket, CancellationToken timeout)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         socket.NoDelay = true;
@@ -160,7 +160,6 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             }
             else if (_credentials is not null)
             {
-                begun();
                 var secured = await _credentials.Current.AcceptAsync(stream, timeout);
                 secured.Certificate?.Dispose();
                 (stream, objection) = (secured.Stream, secured.Objection);

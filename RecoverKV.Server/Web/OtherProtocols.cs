@@ -19,7 +19,6 @@ internal static class OtherProtocols
     {
         var input = connection.Transport.Input;
         var first = await PeekAsync(input);
-        if (first.Length > 0) connection.Features.Get<PortConnections.Place>()?.Begin();
         var isOtherHttp = port.WrongPortMessage is not null && port.Protocols switch
         {
             HttpProtocols.Http1 => WrongPort.IsHttp2(first),

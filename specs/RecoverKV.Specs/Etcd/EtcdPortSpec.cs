@@ -50,40 +50,6 @@ public sealed class EtcdPortSpec(SharedEtcdNode shared) : IClassFixture<SharedEt
     }
 
     [Fact]
-    public async Task A_client_that_has_begun_its_request_outlasts_a_flood_of_silent_connections()
-    {
-        var port = Ports.Next();
-        var begun = new TaskCompletionSource();
-        await using var server = new WebServer(new WebPort("a port", "127.0.0.1", port, "", _ => { })
-        {
-            Protocols = HttpProtocols.Http1,
-            MaxConnections = 8,
-            OnConnection = (connection, next) =>
-            {
-                begun.TrySetResult();
-                return next(connection);
-            },
-        });
-        await server.StartAsync(http => http.Response.WriteAsync("served"), server);
-        using var caller = await ConnectAsync(port);
-        await caller.SendAsync(Get[..5]);
-        await begun.Task.WaitAsync(Poll.Limit);
-        var silent = new List<Socket>();
-        try
-        {
-            for (var i = 0; i < 20; i++) silent.Add(await ConnectAsync(port));
-            Assert.True(await Record.ExceptionAsync(() => ReadToEndAsync(silent[10])) is null or IOException);
-
-            await caller.SendAsync(Get[5..]);
-            Assert.EndsWith("served", await ReadToEndAsync(caller), StringComparison.Ordinal);
-        }
-        finally
-        {
-            silent.ForEach(socket => socket.Dispose());
-        }
-    }
-
-    [Fact]
     [Trait(Tier.Name, Tier.Slow)]
     public async Task Silent_connections_stay_open_unless_they_are_many_and_never_lock_out_others()
     {

@@ -61,34 +61,15 @@ public sealed class PendingHandshakesSpec : IDisposable
         Assert.Null(await silent[3].First.WaitAsync(Limit));
     }
 
-    [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void A_flood_of_one_kind_leaves_a_connection_of_the_other_kind_its_place(bool hasBegun, bool floodBegins)
-    {
-        var port = new PortConnections(8);
-        var (isClosed, closed) = (false, 0);
-        using var place = port.TryAdd(() => isClosed = true)!;
-        if (hasBegun) place.Begin();
-
-        for (var i = 0; i < 100; i++)
-        {
-            var other = port.TryAdd(() => closed++)!;
-            if (floodBegins) other.Begin();
-        }
-
-        Assert.Equal((false, 93), (isClosed, closed));
-    }
-
     [Fact]
     public async Task Who_makes_place_while_it_talks_does_not_come_in_by_what_it_says_after_that()
     {
         var handshakes = new PendingHandshakes(1, Limit);
         var (_, here) = await ConnectAsync();
         var said = new TaskCompletionSource<string?>();
-        var first = handshakes.ListenAsync(here, (_, _) => said.Task, () => _crowdedOut++);
+        var first = handshakes.ListenAsync(here, _ => said.Task, () => _crowdedOut++);
         var (there, next) = await ConnectAsync();
-        var second = handshakes.ListenAsync(next, (_, _) => Task.FromResult<string?>("knock"), () => _crowdedOut++);
+        var second = handshakes.ListenAsync(next, _ => Task.FromResult<string?>("knock"), () => _crowdedOut++);
         Assert.Equal("knock", await second.WaitAsync(Limit));
         said.SetResult("late");
         Assert.Null(await first.WaitAsync(Limit));
@@ -136,7 +117,7 @@ public sealed class PendingHandshakesSpec : IDisposable
     {
         var (stream, incoming) = (new NetworkStream(socket), new FrameReader(HandshakeRequest.MaxLength));
         return handshakes.ListenAsync(
-            socket, (_, limit) => Handshake.ReceiveAsync(stream, incoming, limit), () => _crowdedOut++);
+            socket, limit => Handshake.ReceiveAsync(stream, incoming, limit), () => _crowdedOut++);
     }
 
     private async Task<(Socket There, Socket Here)> ConnectAsync()
