@@ -62,7 +62,7 @@ internal sealed class SoakCluster : IAsyncDisposable
     /// <summary>The node that is restarted. As the first member, it starts as the sequencer.</summary>
     public UpgradedNode Restarted => Nodes[0];
 
-    /// <summary>The files of the user who is root in every space.</summary>
+    /// <summary>The CA, certificate and key of the user with the role root in every key space.</summary>
     public TlsOptions Tls { get; }
 
     public RecoverKvClient Admin { get; private set; } = null!;
