@@ -139,7 +139,7 @@ class Release:
     @contextlib.contextmanager
     def rolling_update(self):
         """Checks that the body replaces three pods, each when the others can be reached, while writes continue."""
-        old, written, done = self.pods(3), [time.monotonic()], threading.Event()
+        old, written, failures, done = self.pods(3), [time.monotonic()], [], threading.Event()
         files = old[0].volumes["tls"]
         tls = ssl.create_default_context(cafile=files / "authority.pem")
         tls.check_hostname = False
@@ -148,11 +148,14 @@ class Release:
         def write():
             while not done.wait(1):
                 for pod in (pod for pod in self.member_pods() if pod.is_ready and not pod.ending_since):
-                    with contextlib.suppress(OSError):
+                    try:
                         urllib.request.urlopen(f"https://{pod.address}:2379/v3/kv/put", b'{"key":"aw=="}',
                                                timeout=5, context=tls).close()
                         written.append(time.monotonic())
                         break
+                    except OSError as error:
+                        now = time.strftime("%T", time.gmtime())
+                        failures.append(f"{now} write {len(written)} at {pod.folder.name}: {error}")
 
         self.kubelet.unsettled.clear()
         writer = threading.Thread(target=write)
@@ -165,5 +168,5 @@ class Release:
         assert not set(old) & set(self.pods(3)), "a pod has not been replaced"
         assert self.kubelet.unsettled == [[], [], []], f"pods were stopped too early for {self.kubelet.unsettled}"
         pause = max(b - a for a, b in zip(written, [*written[1:], time.monotonic()]))
-        assert pause < 15, f"no write succeeded for {pause:.0f} s"
+        assert pause < 15, "\n".join([f"no write succeeded for {pause:.0f} s", *failures])
         self.passed(f"{len(written) - 1} writes during the rolling update, at most {pause:.1f} s apart")
