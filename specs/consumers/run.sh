@@ -7,8 +7,9 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cp -R "$(dirname "$0")"/*/ "$work"
 cd "$work"
-dpkg -s clang zlib1g-dev unzip > /dev/null 2>&1 \
-  || { apt-get update -qq && apt-get install -y -qq clang zlib1g-dev unzip; }
+# With clang installed, later builds of the program would be linked differently.
+dpkg -s gcc libc6-dev zlib1g-dev unzip > /dev/null 2>&1 \
+  || { apt-get update -qq && apt-get install -y -qq gcc libc6-dev zlib1g-dev unzip; }
 
 version=$(basename "$packages"/RecoverKV.Server.*.nupkg .nupkg)
 version=${version#RecoverKV.Server.}
