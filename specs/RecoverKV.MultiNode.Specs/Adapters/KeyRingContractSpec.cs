@@ -46,7 +46,7 @@ public sealed class KeyRingContractSpec(OneNode node) : IAsyncLifetime
     [Fact]
     public async Task A_revocation_with_a_future_date_causes_one_new_key_and_nine_more_at_growing_intervals()
     {
-        var (_, twin) = await StartWithTwinAsync();
+        var (app, twin) = await StartWithTwinAsync();
 
         twin.RevokeAllKeys(Now.AddHours(1));
 
@@ -55,6 +55,8 @@ public sealed class KeyRingContractSpec(OneNode node) : IAsyncLifetime
             await AssertOneMoreKeyAsync(twin, 2 + i, skipped: i + 1);
             Assert.True(_timers.Pending.TryDequeue(out var timer));
             Assert.Equal(TimeSpan.FromSeconds(1 << i), timer.Delay);
+            // The watch can report the key before the load that created it has ended, which would absorb the expiry.
+            await UsesAsync(app, twin.GetAllKeys().MaxBy(key => key.CreationDate)!);
             await Task.Run(timer.Fire);
         }
 
