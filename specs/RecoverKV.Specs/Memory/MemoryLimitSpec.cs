@@ -86,9 +86,8 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         }
     }
 
-    // No election, and no replica dropped. The epoch cannot show that, because the sequencer also begins a new view to
-    // fit the lease time to slow heartbeat rounds (R5). With the default tolerated-delay, the loaded node rightly hands
-    // over and leaves the in-sync set, but still no sequencer may fail.
+    // No election, and no replica dropped. With the default tolerated-delay, the loaded node rightly hands over and
+    // leaves the in-sync set, but still no sequencer may fail.
     private static void AssertSameRoles(string[] started, string[] loaded)
     {
         static IEnumerable<string> Roles(string[] log) => log
