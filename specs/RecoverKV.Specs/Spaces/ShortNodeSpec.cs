@@ -59,7 +59,11 @@ public sealed class ShortNodeSpec
         var admin = await node.StartAsync();
         var (steady, growing) = (await node.CreateAsync("steady", 64), await node.CreateAsync("growing", 256));
         await FillAsync(steady, 40);
-        await FillAsync(await node.CreateAsync("old", 32), 20);
+        var old = await node.CreateAsync("old", 32);
+        await FillAsync(old, 20);
+        // The history of the overwrites below takes 12 MiB, which is this small volume's whole margin. The steady
+        // space's checkpoint then fits only while the others do not all write theirs.
+        await old.CheckpointAsync("node1");
 
         var refusal = await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(growing, 40));
 
