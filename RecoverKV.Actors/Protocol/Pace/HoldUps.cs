@@ -47,13 +47,14 @@ internal sealed class HoldUps(ProtocolContext context)
     private TimeSpan MistakeTime => 300 * _options.Window;
 
     /// <summary>Whether an in-sync member has held up a commit for too long: at all if it is disconnected, briefly if
-    /// it is silent, or for the silence limit if only its disk is.</summary>
+    /// it is silent, or beyond both the silence limit and the tolerated delay if only its disk is.</summary>
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
         if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
         if (member.IsDisconnected && member.UsesShortLease && member.Contiguous < view.Batches.Last) return true;
         if (member.BehindSince is not { } since) return false;
-        if (context.Now - since > view.SilenceLimit + 3 * _majorityStep + TransitTime(view)) return true;
+        var limit = Times.Max(view.SilenceLimit, _options.ToleratedDelay);
+        if (context.Now - since > limit + 3 * _majorityStep + TransitTime(view)) return true;
         // Writes would have to wait for a long lease anyway.
         if (!member.UsesShortLease) return false;
         // Each mistake after the first doubles the time.

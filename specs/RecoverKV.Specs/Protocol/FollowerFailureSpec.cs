@@ -73,6 +73,27 @@ public sealed class FollowerFailureSpec
     }
 
     [Theory]
+    [InlineData(1, 2000, "n2 n3", 3400)]
+    [InlineData(3, 2000, "n1 n2", 2300)]
+    [InlineData(1, 60_000, "n2 n3", 6400)]
+    [InlineData(3, 60_000, "n1 n2", 5300)]
+    public void A_member_within_the_tolerated_delay_stays_until_its_disk_hangs(
+        int slow, int tolerated, string others, int within)
+    {
+        var cluster = new LinkedCores(
+            3, toleratedDelay: tolerated,
+            change: o => LinkedCores.OfNode(o) with { DropAfter = TimeSpan.FromMilliseconds(3 * tolerated) });
+        cluster.KeepWriting();
+        cluster.DiskDelay = node => node == slow ? 1500 : 0;
+        cluster.StaysInView(30_000);
+        cluster.DiskDelay = _ => 0;
+        cluster.StaysInView(10_000);
+
+        cluster.DiskDelay = node => node == slow ? 600_000 : 0;
+        cluster.Until(() => cluster.InSync == others, within);
+    }
+
+    [Theory]
     [InlineData(nameof(InjectedBugs.None), true)]
     [InlineData(nameof(InjectedBugs.TurnsIgnored), false)]
     public void A_sequencer_whose_followers_fall_silent_in_turn_hands_over(string bug, bool handsOver)
