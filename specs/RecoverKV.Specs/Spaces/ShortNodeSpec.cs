@@ -61,7 +61,7 @@ public sealed class ShortNodeSpec
         await FillAsync(steady, 40);
         var old = await node.CreateAsync("old", 32);
         await FillAsync(old, 20);
-        // The history of the overwrites below takes 12 MiB, which is this small volume's whole margin. The steady
+        // The overwrites below are stored three times, which takes this volume's whole margin of 12 MiB. The steady
         // space's checkpoint then fits only while the others do not all write theirs.
         await old.CheckpointAsync("node1");
 
