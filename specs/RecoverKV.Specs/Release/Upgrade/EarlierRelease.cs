@@ -10,8 +10,14 @@ namespace RecoverKV.Specs.Release;
 /// <param name="Application">The path of <c>specs/released-client</c>, built against its client library.</param>
 internal sealed record EarlierRelease(string Version, string Program, string Application)
 {
-    private static readonly Dictionary<string, string> Commits =
-        new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90", ["0.3.0"] = "dceeb757", ["0.4.0"] = "99580e45" };
+    private static readonly Dictionary<string, string> Commits = new()
+    {
+        ["0.1.1"] = "334899b",
+        ["0.2.0"] = "ea9dd90",
+        ["0.3.0"] = "dceeb757",
+        ["0.4.0"] = "99580e45",
+        ["0.5.0"] = "6aa12d8b",
+    };
 
     public bool HasEtcdApi => Version != "0.1.1";
 
