@@ -1,6 +1,6 @@
 namespace RecoverKV.Specs;
 
-/// <summary>The trait of the specs that <c>dotnet test</c> leaves out.</summary>
+/// <summary>The trait of the specs that run only when a filter selects them.</summary>
 internal static class Tier
 {
     public const string Name = "Tier";

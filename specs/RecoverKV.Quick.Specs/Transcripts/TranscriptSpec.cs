@@ -22,7 +22,7 @@ public sealed class TranscriptSpec
     [MemberData(nameof(Names))]
     public void It_goes_as_it_is_told(string name)
     {
-        var file = Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Transcripts", $"{name}.txt");
+        var file = Path.Combine(Repository.Root, "specs", "RecoverKV.Quick.Specs", "Transcripts", $"{name}.txt");
         var text = Transcripts[name]().Text;
         if (Environment.GetEnvironmentVariable("RECOVERKV_TRANSCRIPTS") == "write") File.WriteAllText(file, text);
         Assert.Equal(File.ReadAllText(file), text);

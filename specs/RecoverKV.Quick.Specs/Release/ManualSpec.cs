@@ -8,6 +8,7 @@ public sealed partial class ManualSpec
     private static readonly string[] Pages =
     [
         .. Directory.GetFiles(Repository.Root, "*.md"),
+        Path.Combine(Repository.Root, "specs", "README.md"),
         .. Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories),
     ];
 

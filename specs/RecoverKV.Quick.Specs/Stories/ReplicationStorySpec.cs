@@ -5,13 +5,13 @@ using RecoverKV.Client.Akka;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
 
-namespace RecoverKV.MultiNode.Specs.ActorApi;
+namespace RecoverKV.Specs.Stories;
 
 /// <summary>
-/// What RecoverKV does, in six short specs; start here. Three nodes run in this process. The spec is an Akka.NET
+/// What RecoverKV does, in a few short specs; start here. Three nodes run in this process. The spec is an Akka.NET
 /// application that sends messages to their store actors over Akka.Remote, and receives the replies with test probes.
 /// </summary>
-public sealed class ReplicationStorySpec() : MultiNodeSpec(RecoverKvStore.RemoteConfig)
+public sealed class ReplicationStorySpec() : Story(RecoverKvStore.RemoteConfig)
 {
     private const int FetchChunk = 5;
     private TestCluster _cluster = null!;
@@ -140,6 +140,46 @@ public sealed class ReplicationStorySpec() : MultiNodeSpec(RecoverKvStore.Remote
         await _cluster.HealAsync();
         await _cluster.WaitUntilHealedAsync();
         Assert.Equal(current.Uid, Assert.Single(await _cluster.ReadAsync(isolated, "color"))?.Uid);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_its_disk_is_rebuilt_from_its_peers()
+    {
+        var sequencer = await _cluster.SequencerAsync();
+        var wiped = _cluster.Nodes.First(node => node != sequencer);
+        await PutManyAsync(sequencer, "key", 20);
+
+        await wiped.CrashAsync();
+        Directory.Delete(wiped.Data, recursive: true);
+        await _cluster.StartAsync(wiped);
+
+        await _cluster.WaitUntilHealedAsync();
+        Assert.Equal(20, (await _cluster.DumpWhenServingAsync(wiped)).Count);
+    }
+
+    [Fact]
+    public async Task An_acknowledged_write_survives_the_crash_of_all_nodes()
+    {
+        var written = await PutAsync(_cluster.Nodes[0], "greeting", "hello");
+
+        await Task.WhenAll(_cluster.Nodes.Select(node => node.CrashAsync()));
+        await Task.WhenAll(_cluster.Nodes.Select(_cluster.StartAsync));
+
+        foreach (var node in _cluster.Nodes)
+            Assert.Equal(written.Uid, Assert.Single(await _cluster.ReadAsync(node, "greeting"))?.Uid);
+    }
+
+    [Fact]
+    public async Task An_actor_that_watches_a_key_receives_a_write_through_another_node()
+    {
+        var subscriber = CreateTestProbe();
+        StoreOf(_cluster.Nodes[0]).Tell(new Watch("color"), subscriber);
+        await subscriber.ExpectMsgAsync<WatchStarted>();
+
+        var written = await PutAsync(_cluster.Nodes[1], "color", "green");
+
+        var change = Assert.Single((await subscriber.ExpectMsgAsync<WatchEvents>()).Events);
+        Assert.Equal(("green", written.Revision), (change.Text, change.Revision));
     }
 
     private ActorSelection StoreOf(TestNode node) => Sys.ActorSelection(node.StorePath);

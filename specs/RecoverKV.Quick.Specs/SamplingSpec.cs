@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using CsCheck;
@@ -25,8 +26,7 @@ public sealed class SamplingSpec
     }
 
     [Fact]
-    public void The_seed_is_fixed_in_CI_and_random_elsewhere() =>
-        Assert.Equal(Ci.IsSet || Check.Seed is not null, Sampling.NextSeed() == Sampling.NextSeed());
+    public void The_seed_is_fixed() => Assert.Equal(Sampling.NextSeed(), Sampling.NextSeed());
 
     [Fact]
     public void A_failure_is_shrunk_and_reports_a_seed_that_repeats_it()
@@ -54,18 +54,21 @@ public sealed class SamplingSpec
     public void A_predicate_that_is_false_fails() =>
         Assert.Throws<XunitException>(() => Numbers.Sample(numbers => numbers.Length == 0));
 
-    // The compiled calls are inspected, because a call of CsCheck's Sample looks like one of Sampling's in the source.
     [Fact]
-    public void No_spec_samples_with_CsCheck_itself_or_uses_an_unseeded_Random()
+    public void No_spec_samples_with_CsCheck_itself_or_uses_an_unseeded_Random() =>
+        AssertSeeded(typeof(SamplingSpec).Assembly, "Print", "get_Iter", "get_Seed");
+
+    // The compiled calls are inspected, because a call of CsCheck's Sample looks like one of Sampling's in the source.
+    internal static void AssertSeeded(Assembly specs, params string[] callsOfCsCheck)
     {
-        using var assembly = new PEReader(File.OpenRead(typeof(SamplingSpec).Assembly.Location));
+        using var assembly = new PEReader(File.OpenRead(specs.Location));
         var metadata = assembly.GetMetadataReader();
         var called = metadata.MemberReferences.Select(metadata.GetMemberReference)
             .Where(member => member.Parent.Kind == HandleKind.TypeReference)
             .ToLookup(member => NameOf((TypeReferenceHandle)member.Parent));
 
         Assert.Equal(
-            ["Print", "get_Iter", "get_Seed"],
+            callsOfCsCheck,
             called["CsCheck.Check"].Select(member => metadata.GetString(member.Name)).Order(StringComparer.Ordinal));
         Assert.NotEmpty(called["System.Random"]);
         Assert.False(called["System.Random"].Any(IsUnseeded), "A spec uses Random.Shared or new Random().");

@@ -7,6 +7,7 @@ namespace RecoverKV.MultiNode.Specs.Harness;
 /// Thread-safe.</summary>
 internal sealed class TestSession
 {
+    private static long s_nonce = 1L << 40;
     private readonly TestCluster _cluster;
     private long _lastNumber;
     private volatile string? _answered;
@@ -18,7 +19,7 @@ internal sealed class TestSession
     /// <summary>Opens a session.</summary>
     public static async Task<TestSession> OpenAsync(TestCluster cluster, IReadOnlyList<TestNode>? via = null)
     {
-        var request = WriteRequestCodec.Create(0, Random.Shared.NextInt64(1, long.MaxValue), 0, []);
+        var request = WriteRequestCodec.Create(0, Interlocked.Increment(ref s_nonce), 0, []);
         var opened = await new TestSession(cluster).SendAsync(request, via);
         Assert.Equal(WriteStatus.Done, opened.Status);
         return new TestSession(cluster) { Id = opened.Uid };

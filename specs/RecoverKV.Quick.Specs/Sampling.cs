@@ -1,12 +1,11 @@
-using System.Security.Cryptography;
 using CsCheck;
 using Xunit.Sdk;
 
 namespace RecoverKV.Specs;
 
 /// <summary>
-/// Runs property-based specs. All cases of a sample come from one seed, which is fixed with <c>CI=true</c> and random
-/// otherwise. A failure is shrunk, and reports the value of <c>CsCheck_Seed</c> that repeats it.
+/// Runs property-based specs. All cases of a sample come from one seed, which is fixed unless <c>CsCheck_Seed</c>
+/// is set. A failure is shrunk, and reports the value of <c>CsCheck_Seed</c> that repeats it.
 /// </summary>
 /// <remarks>
 /// CsCheck's own <c>Sample</c> applies a seed to the first case only, and draws the others from unseeded generators on
@@ -18,8 +17,7 @@ internal static class Sampling
     private static readonly string FixedSeed = new PCG(1, 0x9e3779b97f4a7c15).ToString();
 
     /// <summary>The seed of a sample's first case.</summary>
-    public static string NextSeed() => Check.Seed
-        ?? (Ci.IsSet ? FixedSeed : new PCG(1, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))).ToString());
+    public static string NextSeed() => Check.Seed ?? FixedSeed;
 
     /// <summary>An arbitrary value, the same in every run.</summary>
     public static T Single<T>(this Gen<T> gen) => gen.Generate(PCG.Parse(FixedSeed), null, out _);
