@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Coordination;
+using RecoverKV.Host.Commands.Programs;
 
 namespace RecoverKV.Host.Commands;
 
@@ -76,7 +77,7 @@ internal sealed class LockRunner
     private async Task<int> RunAsync(
         ChildProgram program, Held held, string what, LockOptions options, CancellationToken interrupt)
     {
-        ProgramTree? tree = null;
+        IRunningProgram? tree = null;
         // A terminal sends Ctrl-C to the program, too, which knows what it means.
         using var signals = new InterruptSource(
             onSecond: () => tree?.Kill(), ignoreInteractive: Signals.IsInForeground(), hangUp: true, otherFatal: true);
@@ -84,19 +85,21 @@ internal sealed class LockRunner
         // The name is unique, so that a nested lock adds its marker and does not replace this one.
         var marker = $"RECOVERKV_HOLDER_{Guid.NewGuid():N}";
         await using var watchdog = ProgramWatchdog.Start(
-            marker, warning => _context.Terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}"));
+            marker, hasProc: OperatingSystem.IsLinux(),
+            warning => _context.Terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}"));
         var isShell = _context.FreeInput is null;
-        using var process = program.Start(
+        using var running = program.Start(
             new Dictionary<string, string?>
             {
                 ["RECOVERKV_TOKEN"] = held.Token.ToString(CultureInfo.InvariantCulture),
                 ["RECOVERKV_LOCK_KEY"] = held.Key,
                 [marker] = "1",
             },
-            takesInput: isShell);
+            takesInput: isShell, marker);
+        var process = running.Process;
         var exited = watchdog?.WatchAsync(process) ?? process.WaitForExitAsync(CancellationToken.None);
-        tree = new ProgramTree(process, marker);
-        if (isShell) process.StandardInput.Close();
+        tree = running;
+        if (isShell) running.Input.Close();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, held.Lost);
         await Task.WhenAny(exited, EndOf(end.Token));
         // A program that exits by itself may leave a daemon behind on purpose. One that a signal ended had no choice.
@@ -110,7 +113,7 @@ internal sealed class LockRunner
     }
 
     /// <summary>Stops the program and its children; returns whether the lock was held until all had ended.</summary>
-    private static async Task<bool> StopAsync(ProgramTree tree, Held held, LockOptions options)
+    private static async Task<bool> StopAsync(IRunningProgram tree, Held held, LockOptions options)
     {
         tree.AskToEnd();
         var ended = tree.EndedAsync();
@@ -127,7 +130,8 @@ internal sealed class LockRunner
         return false;
     }
 
-    private static bool IsBySignal(int exitCode) => exitCode is > 128 and <= 128 + 64;
+    // On Windows, Ctrl-C, a crash and Stop-Process all leave a negative code.
+    private static bool IsBySignal(int exitCode) => exitCode is < 0 or > 128 and <= 128 + 64;
 
     private static Task EndOf(CancellationToken token) =>
         Task.Delay(Timeout.Infinite, token).ContinueWith(

@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Commands.Programs;
 
 namespace RecoverKV.Host.Commands;
 
@@ -12,41 +14,50 @@ internal sealed class ChildProgram
     private const UnixFileMode Executable =
         UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    private readonly string _file;
-    private readonly IReadOnlyList<string> _arguments;
+    private readonly ProcessStartInfo _start;
 
     /// <summary>Looks for it.</summary>
     /// <param name="words">Its name, and its arguments.</param>
     /// <exception cref="UsageException">There is no such program.</exception>
     public ChildProgram(IReadOnlyList<string> words)
     {
-        _file = Find(words[0]) ?? throw new UsageException(
+        var file = Find(HomePath.Expand(words[0]).Path) ?? throw new UsageException(
             $"program \"{words[0]}\" was not found or is not executable");
-        _arguments = [.. words.Skip(1)];
+        _start = OperatingSystem.IsWindows() ? WindowsCommandLine.Of(file, words.Skip(1)) : new(file, words.Skip(1));
     }
 
-    /// <summary>Starts it.</summary>
+    private ChildProgram(ProcessStartInfo start) => _start = start;
+
+    /// <summary>The system's shell, running a command line.</summary>
+    public static ChildProgram OfShell(string line) =>
+        OperatingSystem.IsWindows() ? new(WindowsCommandLine.OfShell(line)) : new(["sh", "-c", line]);
+
+    /// <summary>Starts it. The variables stay set for later starts.</summary>
     /// <param name="variables">What its environment has besides; null: it has none of this name.</param>
     /// <param name="takesInput">Whether the caller writes its standard input; else it is that of this process.</param>
+    /// <param name="marker">One of the variables that no other program has; null if there is none.</param>
     /// <exception cref="UsageException">The system does not run it.</exception>
-    public Process Start(IEnumerable<KeyValuePair<string, string?>> variables, bool takesInput)
+    public IRunningProgram Start(
+        IEnumerable<KeyValuePair<string, string?>> variables, bool takesInput, string? marker = null)
     {
-        var start = new ProcessStartInfo(_file, _arguments) { RedirectStandardInput = takesInput };
+        _start.RedirectStandardInput = takesInput;
         foreach (var (name, value) in variables)
         {
-            if (value is null) start.Environment.Remove(name);
-            else start.Environment[name] = value;
+            if (value is null) _start.Environment.Remove(name);
+            else _start.Environment[name] = value;
         }
 
-        PasswordInput.HideFrom(start);
-        if (!OperatingSystem.IsWindows()) EndWithPipes();
+        PasswordInput.HideFrom(_start);
         try
         {
-            return Process.Start(start)!;
+            if (OperatingSystem.IsWindows()) return new WindowsJob(_start);
+            EndWithPipes();
+            return new ProgramTree(Process.Start(_start)!, marker, hasProc: OperatingSystem.IsLinux());
         }
         catch (Win32Exception e)
         {
-            throw new UsageException($"cannot run {_file}: {Marshal.GetPInvokeErrorMessage(e.NativeErrorCode)}");
+            throw new UsageException(
+                $"cannot run {_start.FileName}: {Marshal.GetPInvokeErrorMessage(e.NativeErrorCode)}");
         }
     }
 
@@ -56,19 +67,13 @@ internal sealed class ChildProgram
     private static void EndWithPipes() =>
         _ = Handle(BrokenPipe, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "abs"));
 
-    /// <summary>Asks a process to end, as SIGTERM does.</summary>
-    public static void AskToEnd(Process process)
-    {
-        if (OperatingSystem.IsWindows()) process.Kill();
-        else if (!process.HasExited) Signals.Send(process.Id, Signals.Terminate);
-    }
-
     // .NET would also look beside this program, and in the working folder.
     private static string? Find(string name)
     {
-        if (OperatingSystem.IsWindows()) return name;
+        var path = Environment.GetEnvironmentVariable("PATH") ?? "";
+        if (OperatingSystem.IsWindows()) return WindowsCommandLine.Find(name, $"{path};{Environment.SystemDirectory}");
         if (name.Contains('/', StringComparison.Ordinal)) return IsProgram(name) ? Path.GetFullPath(name) : null;
-        return (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries)
+        return path.Split(':', StringSplitOptions.RemoveEmptyEntries)
             .Select(folder => Path.GetFullPath(Path.Combine(folder, name))).FirstOrDefault(IsProgram);
     }
 

@@ -7,7 +7,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary>
 /// Kills a program and its children if this process dies first, even by SIGKILL. The watchdog is a shell that reads a
 /// pipe from this process, which the kernel closes when this process ends. It runs beside the program and not as its
-/// parent, so the program keeps its terminal, input and exit code. It exists on Linux only.
+/// parent, so the program keeps its terminal, input and exit code. On Windows, the job object does this.
 /// </summary>
 internal sealed class ProgramWatchdog : IAsyncDisposable
 {
@@ -20,11 +20,16 @@ internal sealed class ProgramWatchdog : IAsyncDisposable
         read -r marker || exit
         while read -r line; do program=$line; done
         stop() { case "|$all|" in *"|$1|"*) ;; *) kill -STOP "$1" && all="$all|$1" ;; esac; }
+        from_proc() { grep -lF "$marker=" /proc/[0-9]*/environ; grep -lE "^PPid:.($all)\$" /proc/[0-9]*/status; }
+        from_ps() {
+          ps axeww -o pid= -o ppid= -o command= | grep -aE "^ *[0-9]+ +($all) |${marker}[=]" |
+            while read -r id rest; do echo "$id"; done
+        }
         all=none
         [ -z "$program" ] || stop "$program"
         until [ "$all" = "$before" ]; do
           before=$all
-          for file in $(grep -lF "$marker=" /proc/[0-9]*/environ; grep -lE "^PPid:.($all)\$" /proc/[0-9]*/status); do
+          for file in $("$1"); do
             file=${file#/proc/}
             stop "${file%/*}"
           done
@@ -41,13 +46,15 @@ internal sealed class ProgramWatchdog : IAsyncDisposable
 
     /// <summary>Starts a watchdog. Call it before the program starts, so that the program is never unwatched.</summary>
     /// <param name="marker">A variable that only the program will be given.</param>
+    /// <param name="hasProc">Whether to read /proc instead of running ps.</param>
     /// <param name="warn">Receives the reason if the watchdog cannot be started.</param>
     /// <returns>The watchdog; null if there is none.</returns>
-    public static ProgramWatchdog? Start(string marker, Action<string> warn)
+    public static ProgramWatchdog? Start(string marker, bool hasProc, Action<string> warn)
     {
-        if (!OperatingSystem.IsLinux()) return null;
+        if (OperatingSystem.IsWindows()) return null;
         // In a session of its own, it also survives a SIGKILL to the process group of this process.
-        string[] command = [NewSession, Shell, "-c", Script.ReplaceLineEndings("\n")];
+        string[] command =
+            [NewSession, Shell, "-c", Script.ReplaceLineEndings("\n"), Shell, hasProc ? "from_proc" : "from_ps"];
         if (!File.Exists(NewSession) || !File.Exists(Shell)) command = command[1..];
         var start = new ProcessStartInfo(command[0], command[1..])
         {

@@ -39,20 +39,20 @@ internal sealed class EventProgram(ChildProgram program, ByteForm form, Cancella
                 + $"resume with --revision {revision} and --hex or --base64"),
             ["RECOVERKV_EVENT_VALUE"] = isPut ? TextOf(told.Item.Value.Span) : null,
         };
-        using var process = program.Start(variables, takesInput: true);
-        using var end = interrupt.Register(() => new ProgramTree(process).AskToEnd());
+        using var running = program.Start(variables, takesInput: true);
+        using var end = interrupt.Register(running.AskToEnd);
         try
         {
-            await process.StandardInput.BaseStream.WriteAsync(told.Item.Value, CancellationToken.None);
-            process.StandardInput.Close();
+            await running.Input.WriteAsync(told.Item.Value, CancellationToken.None);
+            running.Input.Close();
         }
         catch (IOException)
         {
             // It does not read all of it.
         }
 
-        await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode;
+        await running.Process.WaitForExitAsync(CancellationToken.None);
+        return running.Process.ExitCode;
     }
 
     /// <summary>Bytes as a variable of the environment; null if they cannot be one.</summary>

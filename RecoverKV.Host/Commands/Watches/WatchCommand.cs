@@ -57,7 +57,7 @@ internal static class WatchCommand
                 if (parsed.GetValue(exec) is { } line)
                 {
                     if (run is not null) throw new UsageException("--exec cannot be used with a program after --");
-                    run = new ChildProgram(OperatingSystem.IsWindows() ? ["cmd", "/c", line] : ["sh", "-c", line]);
+                    run = ChildProgram.OfShell(line);
                 }
 
                 var isJson = parsed.GetValue(json) || parsed.GetValue(format) == "ndjson";
