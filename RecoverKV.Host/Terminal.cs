@@ -16,10 +16,8 @@ internal sealed class Terminal
         Input = input;
         OutputIsTerminal = outputIsTerminal;
         Output = outputIsTerminal ? new EscapingStream(output) : output;
-        Out = new StreamWriter(Output, Utf8, leaveOpen: true) { AutoFlush = true };
-        // The CR of a Windows line ending would be escaped.
-        if (outputIsTerminal) Out.NewLine = "\n";
-        Screen = outputIsTerminal ? new StreamWriter(output, Utf8, leaveOpen: true) { AutoFlush = true } : Out;
+        Out = WriterOn(Output);
+        Screen = outputIsTerminal ? WriterOn(output) : Out;
         Error = error;
         WriteLogLine = error.WriteLine;
     }
@@ -59,22 +57,43 @@ internal sealed class Terminal
         {
             Ansi = OutputIsTerminal ? AnsiSupport.Detect : AnsiSupport.No,
             Interactive = InteractionSupport.No,
-            Out = new AnsiConsoleOutput(Screen),
+            Out = new AnsiConsoleOutput(new LineFeedWriter(Screen)),
         });
         if (!OutputIsTerminal) console.Profile.Width = widthOfFiles;
         return console;
     }
 
     /// <summary>That of the process.</summary>
-    public static Terminal Standard() =>
-        new(
-            new CancellableInput(StandardStream.WasOpen(0) ? Console.OpenStandardInput() : null),
-            StandardStream.Output,
-            TextWriter.Synchronized(new StreamWriter(StandardStream.Error, Utf8, leaveOpen: true) { AutoFlush = true }),
+    public static Terminal Standard()
+    {
+        // With UTF-16, .NET uses the console's Unicode functions and leaves its code page alone.
+        var isTyped = OperatingSystem.IsWindows() && !Console.IsInputRedirected;
+        if (isTyped) Console.InputEncoding = Encoding.Unicode;
+        if (OperatingSystem.IsWindows() && !Console.IsOutputRedirected) Console.OutputEncoding = Encoding.Unicode;
+        var input = isTyped ? new TypedInput(Console.In)
+            : StandardStream.WasOpen(0) ? Console.OpenStandardInput()
+            : null;
+        return new(
+            new CancellableInput(input), StandardStream.Output, TextWriter.Synchronized(WriterOn(StandardStream.Error)),
             outputIsTerminal: !Console.IsOutputRedirected)
         {
             WriteLogLine = StandardStream.WriteLogLine,
             InputIsTerminal = !Console.IsInputRedirected,
             ErrorIsTerminal = !Console.IsErrorRedirected,
         };
+    }
+
+    private static StreamWriter WriterOn(Stream stream) =>
+        new(stream, Utf8, leaveOpen: true) { AutoFlush = true, NewLine = "\n" };
+
+    // Spectre.Console ends its lines as the system does.
+    private sealed class LineFeedWriter(TextWriter inner) : TextWriter
+    {
+        public override Encoding Encoding => inner.Encoding;
+
+        public override void Write(char value) => inner.Write(value);
+
+        public override void Write(string? value) =>
+            inner.Write(value?.Replace("\r\n", "\n", StringComparison.Ordinal));
+    }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Text;
 using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host;
@@ -20,6 +21,9 @@ internal static class ThisProgram
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardInputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false),
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = Encoding.UTF8,
         };
         PasswordInput.HideFrom(start);
         if (!self) start.ArgumentList.Add(assembly);

@@ -60,7 +60,7 @@ internal static class UnhandledExceptionHandler
     [MethodImpl(MethodImplOptions.Synchronized)]
     public static void Handle(object sender, UnhandledExceptionEventArgs e)
     {
-        if (e.ExceptionObject is not Exception failure || !OperatingSystem.IsLinux()) return;
+        if (e.ExceptionObject is not Exception failure) return;
         var code = End(failure);
         UncleanExit.Exit(code is ExitCode.Done or ExitCode.Usage ? ExitCode.NotDone : code);
     }

@@ -16,7 +16,18 @@ internal static class UncleanExit
         Process.GetCurrentProcess().Kill();
     }
 
+    internal static void Exit(int code)
+    {
+        const nint thisProcess = -1;
+        if (OperatingSystem.IsWindows()) TerminateProcess(thisProcess, code);
+        else ExitOnUnix(code);
+    }
+
+    [DllImport("kernel32")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static extern bool TerminateProcess(nint process, int code);
+
     [DllImport("libc", EntryPoint = "_exit")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    internal static extern void Exit(int code);
+    private static extern void ExitOnUnix(int code);
 }

@@ -10,20 +10,21 @@ namespace RecoverKV.Actors.Output;
 /// </summary>
 internal sealed class StandardStream : WriteOnlyStream
 {
-    private const int Interrupted = 4;
+    private const int Interrupted = 4, BrokenPipe = 32;
+    private const short Writable = 4;
     private readonly int _descriptor;
     private readonly string _name;
     private readonly bool _mayFail;
     private readonly bool _wasOpen;
-    private readonly Stream? _other;
+    private readonly WindowsOutput? _windows;
+    private volatile bool _isBroken;
     private bool _endsMidLine;
 
     private StandardStream(int descriptor, string name, bool mayFail)
     {
         (_descriptor, _name, _mayFail) = (descriptor, name, mayFail);
         _wasOpen = WasOpen(descriptor);
-        if (!OperatingSystem.IsLinux())
-            _other = descriptor == 1 ? Console.OpenStandardOutput() : Console.OpenStandardError();
+        if (OperatingSystem.IsWindows()) _windows = new WindowsOutput(descriptor);
     }
 
     /// <summary>Standard output; a write that fails throws an <see cref="IOException"/> that says what.</summary>
@@ -36,7 +37,8 @@ internal sealed class StandardStream : WriteOnlyStream
 
     /// <summary>Whether the program was started with this stream (0, 1 or 2) open. What a program inherits is never
     /// marked to be closed when it starts another one; what the runtime opens for itself always is.</summary>
-    public static bool WasOpen(int descriptor) => !OperatingSystem.IsLinux() || Native.FileControl(descriptor, 1) == 0;
+    public static bool WasOpen(int descriptor) =>
+        OperatingSystem.IsWindows() || Native.FileControl(descriptor, 1) == 0;
 
     /// <summary>Writes a line to standard error by the least code there is, for when little works any more.</summary>
     public static void WriteError(string line) => Error.Write(Encoding.UTF8.GetBytes(line + "\n"));
@@ -50,12 +52,6 @@ internal sealed class StandardStream : WriteOnlyStream
     /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        if (_other is not null)
-        {
-            _other.Write(buffer);
-            return;
-        }
-
         if (!_wasOpen)
         {
             if (!_mayFail) throw new IOException($"cannot write to {_name}: it is closed");
@@ -64,34 +60,46 @@ internal sealed class StandardStream : WriteOnlyStream
 
         while (!buffer.IsEmpty)
         {
-            var written = Native.Write(_descriptor, ref MemoryMarshal.GetReference(buffer), buffer.Length);
+            var written = OperatingSystem.IsWindows()
+                ? _windows!.Write(buffer)
+                : Native.Write(_descriptor, ref MemoryMarshal.GetReference(buffer), buffer.Length);
             if (written > 0) _endsMidLine = buffer[(int)written - 1] != '\n';
             if (written >= 0) buffer = buffer[(int)written..];
             else if (!TryAgain(Marshal.GetLastPInvokeError())) return;
         }
     }
 
-    /// <summary>Whether standard output is a pipe that has lost its reader.</summary>
+    /// <summary>Whether standard output is a pipe that has lost its reader. On Windows, only a write shows that.
+    /// </summary>
     public static bool IsReaderGone()
     {
         const short error = 8, hungUp = 16;
-        var output = new Native.Poll { Descriptor = 1 };
+        if (Output._isBroken) return true;
+        // macOS reports nothing unless an event is asked for.
+        var output = new Native.Poll { Descriptor = 1, Events = Writable };
         return !OperatingSystem.IsWindows() && Native.Wait(ref output, 1, 0) > 0
             && (output.Happened & (error | hungUp)) != 0;
     }
 
     private bool TryAgain(int error)
     {
-        const int wouldBlock = 11;
+        if (OperatingSystem.IsWindows()) return Fail(error, WindowsOutput.IsBrokenPipe(error));
+        var wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
         if (error == Interrupted) return true;
         if (error == wouldBlock)
         {
             // Somebody who shares the output made it non-blocking.
-            var wanted = new Native.Poll { Descriptor = _descriptor, Events = 4 };
+            var wanted = new Native.Poll { Descriptor = _descriptor, Events = Writable };
             _ = Native.Wait(ref wanted, 1, -1);
             return true;
         }
 
+        return Fail(error, error == BrokenPipe);
+    }
+
+    private bool Fail(int error, bool isBrokenPipe)
+    {
+        _isBroken = isBrokenPipe;
         return _mayFail ? false
             : throw new IOException($"cannot write to {_name}: {Marshal.GetPInvokeErrorMessage(error)}");
     }

@@ -33,7 +33,7 @@ internal static class RescueCommand
             string[] paths = [.. parsed.GetRequiredValue(folders).Select(Folder)];
             if (paths.Distinct().Count() < paths.Length)
                 throw new UsageException("DIR: the same directory is listed more than once");
-            using var report = new StringWriter();
+            using var report = new StringWriter { NewLine = "\n" };
             var made = Folder(parsed.GetRequiredValue(target));
             var lines = JsonOutput.IsRequested(parsed) ? report : terminal.Out;
             if (paths.FirstOrDefault(p => IsWithin(made, p)) is { } within)
