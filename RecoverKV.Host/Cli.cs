@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using RecoverKV.Host.Bench;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Host.Help;
 using RecoverKV.Host.Native;
@@ -101,7 +102,9 @@ internal static class Cli
     /// <exception cref="UsageException">It is invalid.</exception>
     public static ParseResult Parse(Command root, IReadOnlyList<string> args)
     {
-        var parsed = root.Parse(CommandTree.CommandFirst(root, args), Parsing);
+        args = CommandTree.CommandFirst(root, args);
+        var parsed = root.Parse(args, Parsing);
+        if (HomeArguments.Expand(parsed, args) is { } expanded) parsed = root.Parse(expanded, Parsing);
         // An unknown option comes first, because it is usually the cause of the other errors.
         if (parsed.Action is not ShowHelpAction)
         {

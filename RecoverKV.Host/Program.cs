@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Threading;
 using RecoverKV.Host;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Native;
 using RecoverKV.Server.Archive.Stores;
 
@@ -10,6 +11,7 @@ NodeThreads.UseThreadPool();
 ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
 try
 {
+    HomeArguments.ExpandVariables();
     MissingCode.Watch();
     OpenFileLimit.Raise();
     var terminal = Terminal.Standard();

@@ -11,7 +11,7 @@ internal sealed record ArchiveSettings(ArchiveLocation Location, string? KeyFile
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     public static ArchiveSettings? Read(SettingsReader read, string data)
     {
-        var (url, keyFile) = (read.Text("archive.url"), read.FullPath("archive.key-file"));
+        var (url, keyFile) = (read.PathText("archive.url"), read.FullPath("archive.key-file"));
         var isEncrypted = read.Choice("archive.encryption", SettingsReader.OnOff);
         var interval = read.Duration("archive.interval");
         var retention = read.DurationOrUnlimited("archive.retention", mostHours: 10 * 366 * 24);

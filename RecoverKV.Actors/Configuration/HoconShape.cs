@@ -94,6 +94,8 @@ internal sealed class HoconShape
                 Close(c);
                 BeginKey();
                 break;
+            case ':' when _assigned && At("\\"):
+                throw Wrong(_line, $"':' and '\\' must be quoted; {WindowsPath.Advice}");
             case '=' or ':':
                 if (InList) throw Wrong(_line, $"a list item that contains '{c}' must be quoted");
                 if (_assigned)
@@ -174,20 +176,29 @@ internal sealed class HoconShape
     {
         var start = _line;
         BeginValue();
+        var advice = "";
         _position += quote.Length;
         while (_position < _text.Length && !At(quote))
         {
             var c = _text[_position];
             if (c == '\n' && quote.Length == 1)
-                throw Wrong(start, "a quoted string is not closed before the end of the line");
+                throw Wrong(start, $"a quoted string is not closed before the end of the line{advice}");
             if (c == '\n') _line++;
             else if (c == '\0') throw Wrong(_line, "unexpected control character U+0000");
-            _position += c == '\\' && quote.Length == 1 ? 2 : 1;
+            _position++;
+            if (c != '\\' || quote.Length > 1) continue;
+            advice = $"; {WindowsPath.Advice}";
+            if (!IsEscape(_text.AsSpan(_position))) throw Wrong(_line, $"a backslash starts an unknown escape{advice}");
+            _position++;
         }
 
-        if (_position >= _text.Length) throw Wrong(start, "a quoted string is never closed");
+        if (_position >= _text.Length) throw Wrong(start, $"a quoted string is never closed{advice}");
         _position += quote.Length;
     }
+
+    private static bool IsEscape(ReadOnlySpan<char> text) => text is ['u', _, _, _, _, ..]
+        ? text[1..5].ToString().All(char.IsAsciiHexDigit)
+        : text is [] or ['"' or '\\' or '/' or 'b' or 'f' or 'n' or 'r' or 't', ..];
 
     /// <summary>To just before a newline, or beyond the end of a substitution.</summary>
     private void SkipTo(string end, bool wanted)

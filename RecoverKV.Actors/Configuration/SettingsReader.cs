@@ -70,10 +70,19 @@ internal sealed class SettingsReader
         return text.Length > 0 ? text : throw InvalidSettingsException.Expected(Full(path), text, right);
     }
 
+    /// <summary>A text that may be a path.</summary>
+    public string PathText(string path)
+    {
+        var text = Text(path);
+        return WindowsPath.Problem(Value(path)) is { } problem
+            ? throw new InvalidSettingsException($"{Full(path)}: {problem}.")
+            : text;
+    }
+
     /// <summary>The absolute path of a file or directory, with <c>~</c> expanded; empty if it is not set.</summary>
     public string FullPath(string path)
     {
-        var (file, warning) = HomePath.Expand(Text(path));
+        var (file, warning) = HomePath.Expand(PathText(path));
         if (warning is not null) Warn(path, warning);
         return file.Length == 0 ? file : Path.GetFullPath(file);
     }

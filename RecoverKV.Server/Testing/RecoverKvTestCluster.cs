@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RecoverKV.Actors.Configuration;
@@ -122,7 +123,7 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
         var secret = RandomNumberGenerator.GetHexString(32);
         for (var i = 0; i < nodes; i++)
         {
-            var data = Path.Combine(_directory.FullName, $"node{i + 1}").Replace('\\', '/');
+            var data = JsonEncodedText.Encode(Path.Combine(_directory.FullName, $"node{i + 1}"));
             var text = $$"""
                 recoverkv {
                   node = node{{i + 1}}

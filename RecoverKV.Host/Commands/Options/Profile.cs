@@ -91,6 +91,8 @@ internal sealed class Profile
             : !value.IsArray() ? value.GetString()?.Trim()
             : mayBeList ? string.Join(',', value.GetArray().Select(item => item.GetString()))
             : null;
+        if (text is not null && !mayBeList && WindowsPath.Problem(value.GetString()) is { } problem)
+            throw Invalid(File, $"{key}: {problem}");
         return string.IsNullOrEmpty(text) || text.Contains('\0')
             ? throw Invalid(File, $"{key}: expected {(mayBeList ? "a list of \"host:port\"" : "the path of a file")}")
             : text;
