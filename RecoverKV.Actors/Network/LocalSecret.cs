@@ -48,10 +48,7 @@ internal static class LocalSecret
 
     private static void Make(string file)
     {
-        var folder = Path.GetDirectoryName(file)!;
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(folder);
-        else Directory.CreateDirectory(
-            folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        PrivateFile.CreateDirectory(Path.GetDirectoryName(file)!);
         // Nodes that start together see a whole one, and the same.
         var draft = $"{file}.{Guid.NewGuid():N}";
         using (var writer = PrivateFile.Open(draft, FileMode.CreateNew))

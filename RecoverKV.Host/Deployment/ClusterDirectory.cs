@@ -153,7 +153,7 @@ internal sealed class ClusterDirectory(string path, int days)
         if (Exists && !File.Exists(PathOf("authority.key")))
             throw new CommandFailedException(
                 $"{PathOf("authority.key")} is missing; new certificates must be signed with the cluster's CA key");
-        if (!Directory.Exists(path) && !OperatingSystem.IsWindows()) Directory.CreateDirectory(path, OwnerOnly);
+        PrivateFile.CreateDirectory(path);
         return CertificateFolder.Open(path);
     }
 

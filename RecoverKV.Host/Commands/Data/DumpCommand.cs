@@ -153,7 +153,9 @@ internal static class DumpCommand
                 FileSync.Flush(output);
             }
 
-            DurableFiles.Move(partial, target.FullName);
+            // Unlike a rename, this keeps the access control list.
+            if (target.Exists && OperatingSystem.IsWindows()) File.Replace(partial, target.FullName, null);
+            else DurableFiles.Move(partial, target.FullName);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -19,6 +19,9 @@ internal sealed class Profile
     /// <summary>The value of the option or the variable that selects no profile.</summary>
     public const string None = "none";
 
+    /// <summary>The only key of a file that refers to another profile.</summary>
+    public const string Reference = "profile";
+
     private static readonly string[] Keys = ["contact", "cacert", "cert", "key"];
 
     private readonly Config _config;
@@ -56,7 +59,7 @@ internal sealed class Profile
 
     /// <summary>Reads a profile, given as its file or its directory.</summary>
     /// <exception cref="UsageException">It is unreadable or invalid.</exception>
-    public static Profile Load(string path)
+    public static Profile Load(string path, bool mayRefer = true)
     {
         if (path == "-") throw new UsageException($"{Option}: expected a file or a directory, not standard input");
         try
@@ -66,6 +69,10 @@ internal sealed class Profile
             if (new FileInfo(file) is { LinkTarget: not null } link) file = link.ResolveLinkTarget(true)!.FullName;
             var config = NodeSettings.Parse(HoconFile.Read(file));
             if (config.IsEmpty || !config.Root.IsObject()) throw Invalid(path, "the file has no settings");
+            if (config.Root.GetObject().Items.ContainsKey(Reference))
+                return mayRefer && config.Root.GetObject().Items.Count == 1
+                    ? Load(new Profile(file, config).PathOf(Reference)!, mayRefer: false)
+                    : throw Invalid(path, $"\"{Reference}\" must be the only key, and name a profile without that key");
             return config.Root.GetObject().Items.Keys.FirstOrDefault(key => !Keys.Contains(key)) is { } unknown
                 ? throw Invalid(path, $"unknown key \"{unknown}\"; expected {string.Join(", ", Keys)}")
                 : new Profile(file, config);
@@ -91,7 +98,7 @@ internal sealed class Profile
             : !value.IsArray() ? value.GetString()?.Trim()
             : mayBeList ? string.Join(',', value.GetArray().Select(item => item.GetString()))
             : null;
-        if (text is not null && !mayBeList && WindowsPath.Problem(value.GetString()) is { } problem)
+        if (text is not null && !mayBeList && WindowsPath.Problem(value) is { } problem)
             throw Invalid(File, $"{key}: {problem}");
         return string.IsNullOrEmpty(text) || text.Contains('\0')
             ? throw Invalid(File, $"{key}: expected {(mayBeList ? "a list of \"host:port\"" : "the path of a file")}")
