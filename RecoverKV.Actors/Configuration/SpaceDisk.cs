@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Common;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>How a node's disk is shared out among its key spaces.</summary>
@@ -21,7 +23,7 @@ internal static class SpaceDisk
     /// <exception cref="IOException">The volume cannot be queried.</exception>
     public static long CapacityOf(NodeSettings node, int sharers, long defaultBytes, long othersBytes)
     {
-        var free = new DriveInfo(node.Data).AvailableFreeSpace / sharers;
+        var free = new Volume(node.Data).AvailableFreeSpace / sharers;
         var kept = node.Quota.Disk ?? Math.Max(MinQuota, 2 * defaultBytes);
         return Math.Max(0, free + othersBytes - Math.Max(0, kept - defaultBytes));
     }

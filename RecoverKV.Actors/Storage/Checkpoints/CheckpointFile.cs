@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
@@ -272,7 +273,7 @@ internal sealed class CheckpointFile : IDisposable
         var pages = (long)JournalFile.Scalar(_connection, "PRAGMA page_count")!;
         var grows = pages * (long)JournalFile.Scalar(_connection, "PRAGMA page_size")! - new FileInfo(Path).Length;
         // Some new pages may still be in SQLite's cache, and need space in the log first.
-        if (grows + Math.Min(grows, CacheBytes) > new DriveInfo(_directory).AvailableFreeSpace)
+        if (grows + Math.Min(grows, CacheBytes) > new Volume(_directory).AvailableFreeSpace)
             throw new SqliteException("database or disk is full", raw.SQLITE_FULL);
     }
 

@@ -174,6 +174,7 @@ public sealed class DataFolder : IDisposable
             }
             catch
             {
+                JournalFile.Close(files[0]);
                 taken.Dispose();
                 throw;
             }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 
@@ -45,7 +46,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// smaller.
     /// </summary>
     public static long ShareOf(string directory, long? quota) =>
-        Math.Min(quota ?? long.MaxValue, new DriveInfo(directory).TotalSize) / 8;
+        Math.Min(quota ?? long.MaxValue, new Volume(directory).TotalSize) / 8;
 
     /// <summary>What stays free of a volume or quota of this size.</summary>
     public static long ReserveOf(long size) => Math.Clamp(size / 64, MinReserve, MaxReserve);
@@ -58,7 +59,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// <exception cref="IOException">The volume cannot be queried.</exception>
     public string? Look(long most, long? share = null)
     {
-        var (volume, limit) = (new DriveInfo(directory), share ?? quota ?? long.MaxValue);
+        var (volume, limit) = (new Volume(directory), share ?? quota ?? long.MaxValue);
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
         var ((used, quarantined), forCheckpoint) = (Used(), ForCheckpoint(most));
         var shared = Shared?.Claim(used, () => ForCheckpoint(most));
@@ -95,7 +96,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     internal static void GiveBack(string directory)
     {
         var reserve = new FileInfo(Path.Combine(directory, ReserveName));
-        if (reserve.Exists && new DriveInfo(directory).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
+        if (reserve.Exists && new Volume(directory).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
     }
 
     private long KeepReserve(long size, long free)

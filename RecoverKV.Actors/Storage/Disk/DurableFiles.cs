@@ -24,14 +24,15 @@ internal static class DurableFiles
     /// <summary>Whether an operation failed because the disk, or a quota, is full: it may succeed later.</summary>
     public static bool IsFull(Exception e) =>
         e is IOException
-        && (OperatingSystem.IsWindows() ? e.HResult is DiskFull or HandleDiskFull : e.HResult is NoSpace or Quota);
+        && (OperatingSystem.IsWindows() ? e.HResult is DiskFull or HandleDiskFull
+            : e.HResult == NoSpace || e.HResult == (OperatingSystem.IsMacOS() ? QuotaOfMac : Quota));
 
     /// <summary>Whether opening a file failed because it is locked exclusively.</summary>
     public static bool IsHeld(IOException e) =>
         OperatingSystem.IsWindows() ? e.HResult == SharingViolation : e.HResult is WouldBlock or WouldBlockOfMac;
 
     private const int WouldBlock = 11, WouldBlockOfMac = 35, SharingViolation = unchecked((int)0x80070020);
-    private const int NoSpace = 28, Quota = 122;
+    private const int NoSpace = 28, Quota = 122, QuotaOfMac = 69;
     private const int DiskFull = unchecked((int)0x80070070), HandleDiskFull = unchecked((int)0x80070027);
 
     /// <summary>Renames a file within one file system, replacing any existing target.</summary>

@@ -1,5 +1,6 @@
 using Akka.Persistence;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 
@@ -214,7 +215,7 @@ internal sealed class JournalTable : IDisposable
             || JournalFile.Scalar(_connection, "PRAGMA auto_vacuum") is 0L
             || JournalFile.Scalar(_connection, "PRAGMA page_count") is not long all) return false;
         if (free > Math.Max(Math.Min(next, MaxSpare) / PageSize, all / 2)) return true;
-        var volume = new DriveInfo(Path.GetDirectoryName(_connection.DataSource)!);
+        var volume = new Volume(Path.GetDirectoryName(_connection.DataSource)!);
         return free * PageSize > volume.AvailableFreeSpace / SpareShare;
     }
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Hosting;
@@ -35,7 +36,7 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
         Directory.CreateDirectory(Scratch);
     }
 
-    public string TemporaryFile(string space) => Path.Combine(Scratch, $"{space}.rkv");
+    public string TemporaryFile(string space) => DeviceNames.Combine(Scratch, $"{space}.rkv");
 
     /// <inheritdoc cref="PoolRestoration.Place"/>
     public Dictionary<Guid, string[]> Place(List<SpaceRecord> spaces) => PoolRestoration.Place(spaces, Nodes);
@@ -52,7 +53,7 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
             old, Guid.NewGuid(), nodes, new(info.At.Value, info.Totals.Revision, info.Totals.Keys));
         var cluster = Backup.WriteReplicas(
             copy.File, info, [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
-            node => Path.Combine(RootOf(node), space.Directory));
+            node => DeviceNames.Combine(RootOf(node), space.Directory));
         return space with { Cluster = cluster };
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Planning;
@@ -15,7 +16,7 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
     public bool Exists =>
         File.Exists(FileOf(SpaceName.Default)) && !Directory.Exists(Path.Combine(directory, SpaceName.Default));
 
-    public string FileOf(string space) => Path.Combine(directory, $"{space}.rkv");
+    public string FileOf(string space) => DeviceNames.Combine(directory, $"{space}.rkv");
 
     /// <exception cref="BadBackupException">The file is missing or damaged.</exception>
     public (SpaceCopy Copy, RecordedSpaces Spaces) VerifyDefault()
@@ -78,7 +79,8 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
 
     private List<SpaceFailure> FindUnrecorded(RecordedSpaces spaces) =>
     [
-        .. Directory.GetFiles(directory, "*.rkv").Select(file => Path.GetFileNameWithoutExtension(file))
+        .. Directory.GetFiles(directory, "*.rkv")
+            .Select(file => DeviceNames.Unescape(Path.GetFileNameWithoutExtension(file)))
             .Where(SpaceName.IsValid).Except([SpaceName.Default, .. spaces.Open.Select(space => space.Name)])
             .Select(name => new SpaceFailure(name, $"the catalogue in {FileOf(SpaceName.Default)} does not list it")),
     ];

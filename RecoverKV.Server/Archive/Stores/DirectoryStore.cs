@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Archive.Format;
 
@@ -15,7 +16,7 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     public Task PutAsync(string path, ArraySegment<byte> content, CancellationToken cancellation) => RunAsync(
         "write to", () =>
         {
-            var (target, draft) = (Path.Combine(root, path), NewDraft());
+            var (target, draft) = (PathOf(path), NewDraft());
             DurableFiles.CreateDirectory(Path.GetDirectoryName(target)!);
             try
             {
@@ -34,7 +35,7 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     {
         try
         {
-            var file = new FileInfo(Path.Combine(root, path));
+            var file = new FileInfo(PathOf(path));
             return file.Length <= ObjectSeal.MaxBytes
                 ? File.ReadAllBytes(file.FullName)
                 : throw new BadObjectException(path, $"has been altered: it has {file.Length} bytes");
@@ -48,7 +49,7 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     /// <inheritdoc/>
     public Task DeleteAsync(string path, CancellationToken cancellation) => RunAsync("delete from", () =>
     {
-        var target = Path.Combine(root, path);
+        var target = PathOf(path);
         if (path.EndsWith('/')) DurableFiles.DeleteEmpty(target, target);
         else if (new FileInfo(target) is { Exists: true } file) file.Delete();
         return true;
@@ -71,15 +72,17 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     {
     }
 
+    private string PathOf(string path) => path.Split('/').Aggregate(root, DeviceNames.Combine);
+
     private IEnumerable<StoredObject> List(string directory, string after)
     {
         try
         {
-            return new DirectoryInfo(Path.Combine(root, directory)).EnumerateFileSystemInfos()
-                .Where(entry => string.CompareOrdinal(entry.Name, after) > 0 && entry.Exists)
+            return new DirectoryInfo(PathOf(directory)).EnumerateFileSystemInfos()
+                .Where(entry => string.CompareOrdinal(DeviceNames.Unescape(entry.Name), after) > 0 && entry.Exists)
                 .Select(entry => entry is FileInfo file
                     ? new StoredObject(file.Name, file.Length, file.LastWriteTimeUtc)
-                    : new StoredObject($"{entry.Name}/"));
+                    : new StoredObject($"{DeviceNames.Unescape(entry.Name)}/"));
         }
         catch (DirectoryNotFoundException)
         {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Grpc.Core;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -137,7 +138,7 @@ internal sealed class SnapshotService(Backend backend)
         Require(2 * checkpoint, (settings.Quota.Disk ?? long.MaxValue) - used);
         var copies = (settings.Etcd.HasEtcdSnapshots ? 4 : 2) * checkpoint;
         backend.MakeRoom(copies);
-        Require(copies, new DriveInfo(settings.Data).AvailableFreeSpace);
+        Require(copies, new Volume(settings.Data).AvailableFreeSpace);
         return CheckpointFile.Open(_path);
 
         static void Require(long needed, long left)

@@ -1,4 +1,5 @@
 using RecoverKV.Actors;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Server.Spaces.Planning;
@@ -39,7 +40,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     public bool HasFiles => _files.Exist;
 
     /// <summary>The data directory of this node's replica of a space.</summary>
-    public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, space.Directory);
+    public string DirectoryOf(SpaceRecord space) => DeviceNames.Combine(Root, space.Directory);
 
     /// <summary>A node with its recorded address; null if there is none.</summary>
     public Member? Find(string node) => Current.Addresses.GetValueOrDefault(node);

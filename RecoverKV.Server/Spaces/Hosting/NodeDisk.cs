@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
@@ -64,7 +65,7 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
 
     private (long Free, long Needed, long Total) Measure()
     {
-        var volume = new DriveInfo(settings.Data);
+        var volume = new Volume(settings.Data);
         var (free, total) = (volume.AvailableFreeSpace, volume.TotalSize);
         // A replica needs up to two reserves by itself. The fourth keeps the state from flapping.
         var needed = Sharers * (Volatile.Read(ref _forCheckpoints) + (_isShort ? 4 : 3) * DiskQuota.ReserveOf(total));

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
@@ -24,7 +25,8 @@ internal static class SpaceFiles
     {
         foreach (var path in Directory.Exists(root) ? Directory.GetDirectories(root) : [])
         {
-            if (Path.GetFileName(path).Split('.') is [not SpaceName.Default and var name, { Length: 12 } start]
+            var parts = DeviceNames.Unescape(Path.GetFileName(path)).Split('.');
+            if (parts is [not SpaceName.Default and var name, { Length: 12 } start]
                 && SpaceName.IsValid(name) && Guid.TryParseExact(start.PadRight(32, '1'), "N", out var id))
                 yield return new SpaceRecord(id, name, SpacePhase.Open, 0, []);
         }
