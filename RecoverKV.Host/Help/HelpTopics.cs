@@ -270,9 +270,9 @@ internal static class HelpTopics
             and holds the lock until you press Ctrl-C.
 
             If the lock is lost, or its lease cannot be renewed and is about to expire, the program and its children
-            receive SIGTERM, then SIGKILL after a tenth of --ttl. A paused process can outlast its lease, so protect
-            external resources with the fencing token. A signal that ends this command stops the program first; on
-            Linux, even kill -9 does not leave it running.
+            receive SIGTERM, then SIGKILL after a tenth of --ttl; Windows kills them at once. A paused process can
+            outlast its lease, so protect external resources with the fencing token. A signal that ends this command
+            stops the program first, and even kill -9 does not leave it running.
 
             After such a signal, or one that ends the program, the lock is released when all children have exited. A
             second signal other than SIGHUP kills them. Ctrl-C reaches the program from the terminal, and the program

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -110,7 +111,7 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
         if (_client is not null) await _client.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAll(_nodes.Select(node => node.EndAsync())).ConfigureAwait(false);
         _ports.Dispose();
-        if (Directory.Exists(_directory.FullName)) _directory.Delete(recursive: true);
+        if (Directory.Exists(_directory.FullName)) DurableFiles.WhenClosed(() => _directory.Delete(recursive: true));
     }
 
     private static string Describe(RecoverKvTestNode node, NodeStatus? status) =>

@@ -32,13 +32,32 @@ internal static class DurableFiles
         OperatingSystem.IsWindows() ? e.HResult == SharingViolation : e.HResult is WouldBlock or WouldBlockOfMac;
 
     private const int WouldBlock = 11, WouldBlockOfMac = 35, SharingViolation = unchecked((int)0x80070020);
-    private const int NoSpace = 28, Quota = 122, QuotaOfMac = 69;
+    private const int NoSpace = 28, Quota = 122, QuotaOfMac = 69, Denied = unchecked((int)0x80070005);
     private const int DiskFull = unchecked((int)0x80070070), HandleDiskFull = unchecked((int)0x80070027);
+
+    /// <summary>Renames or deletes files. Windows refuses that while one is open, so a read that is still in flight, or
+    /// a virus scanner, gets two seconds to finish.</summary>
+    public static void WhenClosed(Action change)
+    {
+        for (var retries = OperatingSystem.IsWindows() ? 40 : 0; ; retries--)
+        {
+            try
+            {
+                change();
+                return;
+            }
+            catch (Exception e)
+                when (retries > 0 && (e is UnauthorizedAccessException || e.HResult is SharingViolation or Denied))
+            {
+                Thread.Sleep(50);
+            }
+        }
+    }
 
     /// <summary>Renames a file within one file system, replacing any existing target.</summary>
     public static void Move(string from, string to)
     {
-        File.Move(from, to, overwrite: true);
+        WhenClosed(() => File.Move(from, to, overwrite: true));
         FlushDirectory(Path.GetDirectoryName(to)!);
         if (Path.GetDirectoryName(from) != Path.GetDirectoryName(to)) FlushDirectory(Path.GetDirectoryName(from)!);
     }
@@ -57,7 +76,7 @@ internal static class DurableFiles
             throw;
         }
 
-        File.Move(draft, path, overwrite);
+        WhenClosed(() => File.Move(draft, path, overwrite));
         FlushDirectory(Path.GetDirectoryName(path)!);
     }
 

@@ -295,7 +295,7 @@ public static class JournalFile
 
     internal static void Delete(string path)
     {
-        foreach (var file in Files(path)) File.Delete(file);
+        foreach (var file in Files(path)) DurableFiles.WhenClosed(() => File.Delete(file));
     }
 
     internal static DamagedDataException Damaged(string path, string how, Exception? cause) =>

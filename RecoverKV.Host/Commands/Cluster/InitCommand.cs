@@ -89,7 +89,7 @@ internal sealed class InitCommand
 
         var etcd = files is [] ? null : new EtcdCluster(files);
         var nodes = ReadNodes(parsed, etcd);
-        var link = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
+        var defaultFile = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
         var directory = new ClusterDirectory(Path.GetFullPath(path), parsed.GetValue(_days));
         var (archive, secrets) = _archive.Read(parsed, !directory.Exists);
         var settings = string.Concat(
@@ -99,7 +99,7 @@ internal sealed class InitCommand
             var plan = new InitPlan(directory, nodes, administrator, settings);
             directory.WriteArchiveSecrets(secrets);
             plan.Write();
-            if (link is not null) DefaultProfile.Set(link, directory.ProfileFile);
+            if (defaultFile is not null) DefaultProfile.Set(defaultFile, directory.ProfileFile);
             if (etcd is not null) ReportIgnored(parsed, etcd, plan);
             Report(parsed, path, plan, directory);
             return ExitCode.Done;

@@ -45,7 +45,7 @@ internal static class SpaceFiles
         var scratch = ScratchOf(data);
         if (Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
         if (!Directory.Exists(data)) return;
-        Directory.Move(data, scratch);
+        DurableFiles.WhenClosed(() => Directory.Move(data, scratch));
         Directory.Delete(scratch, recursive: true);
     }
 
