@@ -14,11 +14,16 @@ cd "$root"
 property() { dotnet msbuild RecoverKV.Host "-getProperty:$1"; }
 version=$(property Version)
 rid=${2:-$(property NETCoreSdkPortableRuntimeIdentifier)}
-# The tarball is for Linux, also when it is built elsewhere.
-case $rid in
-  linux-*) linux=$rid ;;
-  *) linux=linux-${rid##*-} ;;
-esac
+if [[ $rid == linux-* ]]; then
+  linux=$rid
+elif [ -n "${2-}" ]; then
+  linux=linux-${rid##*-}
+  echo "Only the tool is built for $rid. The tarball is for $linux." >&2
+else
+  echo "The tarball is for Linux, and this machine is $rid. Name the platform: $0 artifacts linux-x64" >&2
+  echo "To pack only the libraries and the tool, run: dotnet pack -o artifacts" >&2
+  exit 2
+fi
 # A build from a source archive has no commit to name, and no paths to hide.
 release=(-c Release --nologo -v quiet)
 if git rev-parse --verify --quiet HEAD > /dev/null 2>&1; then release+=(-p:ContinuousIntegrationBuild=true); fi
