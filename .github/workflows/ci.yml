@@ -33,3 +33,38 @@ jobs:
         with:
           name: test-results
           path: TestResults
+
+  # The README's commands on the systems that are supported for development.
+  desktop:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    env:
+      DOTNET_CLI_TELEMETRY_OPTOUT: 1
+      POWERSHELL_TELEMETRY_OPTOUT: 1
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet test
+      - run: dotnet pack -o artifacts
+      - run: dotnet tool install --global recoverkv --source artifacts
+      - name: Write to the cluster of dotnet run
+        shell: pwsh
+        run: |
+          $run = Start-Process dotnet 'run --project RecoverKV.Host -c Release' -NoNewWindow -PassThru
+          try { recoverkv put greeting hello --contact 127.0.0.1:4051 --timeout 300 } finally { $run.Kill($true) }
+      - name: The tour in PowerShell 7
+        shell: pwsh
+        run: ./specs/tour/run.ps1
+      - name: The tour in Windows PowerShell 5.1
+        if: runner.os == 'Windows'
+        shell: powershell
+        run: ./specs/tour/run.ps1
+      - name: The tour in zsh
+        if: runner.os == 'macOS'
+        run: zsh specs/tour/run.sh

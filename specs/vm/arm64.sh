@@ -5,30 +5,17 @@ cd "$work"
 cp -a "$cache/arm64/tree" arm
 mkdir -p arm/opt/recoverkv
 tar -xzf "$packages"/*-linux-arm64.tar.gz -C arm/opt/recoverkv --strip-components=1
-awk '/^## / {mine = /A tour/} /^```/ {code = /sh/; next} mine && code' arm/opt/recoverkv/README.md > arm/tour
+# The source of one library is enough input for an emulated CPU.
+mkdir arm/clone
+git -C "$root" archive HEAD README.md specs/tour RecoverKV.Actors | tar -x -C arm/clone
 echo '127.0.0.1 localhost guest' > arm/etc/hosts
-# A command must exit with 0 unless its comment says otherwise, and must print what its comment quotes.
 install /dev/stdin arm/init <<'END'
 #!/bin/bash
 export PATH=/opt/recoverkv/bin:/usr/bin:/bin HOME=/root
 mount -t proc proc /proc; mount -t sysfs sys /sys; mount -t devtmpfs dev /dev; mount -t tmpfs tmp /root
-busybox ip link set lo up; hostname guest; cd
-end() { cat up.log; echo "$1"; busybox poweroff -f; }
-mapfile -t lines < /tour
-${lines[0]} > up.log 2>&1 < /dev/null &
-up=$!
-until grep -qs 'cluster ready' up.log; do sleep 1; kill -0 $up || end "not ok - up"; done
-for line in "${lines[@]:1}"; do
-  echo "\$ $line"
-  eval "$line" > output < /dev/null
-  code=$? expected=0
-  cat output
-  [[ $line =~ \#\ exit\ code\ ([0-9]) ]] && expected=${BASH_REMATCH[1]}
-  [ $code = $expected ] || end "not ok - exit code $code"
-  [[ ! $line =~ \ \#\ [^\"]*\"(.*)\" ]] || grep -qF -- "${BASH_REMATCH[1]}" output || end "not ok - output"
-done
-kill $up; wait $up || end "not ok - the stop"
-end "ok - the tour passes on $(uname -m), with $(wc -l < after.tsv) keys"
+busybox ip link set lo up; hostname guest; cd /clone
+specs/tour/run.sh < /dev/null
+busybox poweroff -f
 END
 (cd arm && find . | cpio --quiet -o -H newc) > initrd
 # The guest's clock counts instructions, so the tour's default timeouts hold however slow the emulation is.
