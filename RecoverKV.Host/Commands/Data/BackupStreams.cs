@@ -18,22 +18,25 @@ internal static class BackupStreams
         Terminal terminal, Func<string, Task<BackupInfo>> create)
     {
         var directory = CreateDirectory();
+        BackupInfo info;
+        FileStream file;
         try
         {
             var path = Path.Combine(directory.FullName, FileName);
-            var info = await create(path);
-            // No copy must be left if the process is killed while it waits for its reader. Windows cannot always delete
-            // the directory of an open file, but it deletes the file even after a kill.
-            await using var file = new FileStream(
-                path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0, FileOptions.DeleteOnClose);
-            if (!OperatingSystem.IsWindows()) directory.Delete(recursive: true);
-            await file.CopyToAsync(terminal.Output);
-            await terminal.Output.FlushAsync();
-            return (info, file.Length);
+            info = await create(path);
+            file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
         }
         finally
         {
-            if (Directory.Exists(directory.FullName)) directory.Delete(recursive: true);
+            // Before the copy, so that nothing is left if the process is killed while it waits for its reader.
+            directory.Delete(recursive: true);
+        }
+
+        await using (file)
+        {
+            await file.CopyToAsync(terminal.Output);
+            await terminal.Output.FlushAsync();
+            return (info, file.Length);
         }
     }
 
