@@ -18,8 +18,9 @@ namespace RecoverKV.Specs.Release;
 /// <para>
 /// 0.3.0 has the same users, the members node1 and node2, and the observer node3. Its space team-a has these users too,
 /// and the history up to revision 12. The space team-b has one replica, one key and no users. A third space is deleted.
-/// These nodes were stopped gracefully, which writes no checkpoint. 0.4.0 has the same pool, and also its
-/// <c>pool backup</c>.
+/// These nodes were stopped gracefully, which writes no checkpoint. Later releases have the same pool, and also its
+/// <c>pool backup</c>. In <c>kept.zip</c>, one node keeps a deleted and a replaced space. Its clock was set to the
+/// year 2100, so that they do not expire.
 /// </para>
 /// </remarks>
 [Trait(Tier.Name, Tier.Slow)]
@@ -31,7 +32,7 @@ public sealed class ReleasedDataSpec : IDisposable
     internal const int RecordedPort = 14_900;
 
     // The revision of the default space of each pool. The catalogue took those after 13.
-    private const long LastOfPool = 20;
+    private const long LastOfPool = 20, LastOfLaterPool = 21;
 
     private static readonly RecoverKvClientOptions Root = new() { User = "root", Password = "root-password" };
     private static readonly Permission ReadConfig = new(PermissionType.Read, KeyRange.Prefix("config/"));
@@ -87,6 +88,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.2.0", "de2aaa2df03168fb")]
     [InlineData("0.3.0", "b2ab374b12fb628f")]
     [InlineData("0.4.0", "05d5b4018e013330")]
+    [InlineData("0.5.0", "15db2dfed8755a8f")]
     public async Task A_later_backup_also_restores_with_its_users(string release, string digest)
     {
         await using var up = await RestoreAsync(release, digest);
@@ -97,9 +99,11 @@ public sealed class ReleasedDataSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    public async Task The_data_directories_of_a_pool_also_open_with_their_key_spaces_and_their_observer(string release)
+    [InlineData("0.3.0", LastOfPool)]
+    [InlineData("0.4.0", LastOfPool)]
+    [InlineData("0.5.0", LastOfLaterPool)]
+    public async Task The_data_directories_of_a_pool_also_open_with_their_key_spaces_and_their_observer(
+        string release, long last)
     {
         var data = await ExtractAsync(release, "data");
         var identities = Identities();
@@ -117,7 +121,7 @@ public sealed class ReleasedDataSpec : IDisposable
             [("team-a", 2, 32 << 20, 5000), ("team-b", 1, 16 << 20, 0)],
             spaces.Select(s => (s.Name, s.Replicas.Count, s.Options.QuotaBytes, s.Options.RateLimit)));
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
-        await AssertContentsAsync(up, client, 13, leased: ["service/web1", "service/web2"], last: LastOfPool);
+        await AssertContentsAsync(up, client, 13, leased: ["service/web1", "service/web2"], last: last);
 
         await using var a = await ConnectAsync(up, Root with { Space = "team-a" });
         await AssertAccessAsync(up, a, [ReadConfig, WriteServices], "team-a");
@@ -139,6 +143,8 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.3.0", "team-a", 12, 12)]
     [InlineData("0.4.0", "default", 13, LastOfPool)]
     [InlineData("0.4.0", "team-a", 12, 12)]
+    [InlineData("0.5.0", "default", 13, LastOfLaterPool)]
+    [InlineData("0.5.0", "team-a", 12, 12)]
     public async Task An_encrypted_archive_restores_each_key_space(
         string release, string space, long revision, long last)
     {
@@ -156,9 +162,27 @@ public sealed class ReleasedDataSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_pool_backup_of_0_4_0_restores_with_its_key_spaces()
+    public async Task The_deleted_and_the_replaced_key_space_that_0_5_0_kept_are_brought_back()
     {
-        var backup = await ExtractAsync("0.4.0", "pool");
+        using var claim = await ClaimRecordedPortsAsync();
+        await using var up = await RunningUp.StartAsync(
+            await ExtractAsync("0.5.0", "kept"), RecordedPort, ["--nodes", "1"]);
+
+        foreach (var space in new[] { "deleted", "replaced" })
+        {
+            await RunAsync(up, "space", "undo", space);
+            await using var client = await ConnectAsync(up, Root with { Space = space });
+            await AssertAccessAsync(up, client, [ReadConfig, WriteServices], space);
+            Assert.Equal(StateAt(12), await ScanAsync(client, 0));
+        }
+    }
+
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    public async Task A_pool_backup_restores_with_its_key_spaces(string release)
+    {
+        var backup = await ExtractAsync(release, "pool");
         var restored = await CommandRun.OfAsync(
             ["pool", "restore", backup, _folder.File("data"), "--nodes", "node1", "--keep-revision"]);
         Assert.True(restored.Code == 0, restored.Error);

@@ -74,9 +74,16 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public async Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
+    public Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackAsync("0.4.0");
+
+    [EarlierReleaseFact]
+    public Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackAsync("0.5.0");
+
+    private async Task UpgradeAndRollBackAsync(string version)
     {
-        await StartClusterAsync("0.4.0");
+        await StartClusterAsync(version);
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
