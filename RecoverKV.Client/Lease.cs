@@ -53,6 +53,9 @@ public sealed class Lease : IAsyncDisposable
     /// <inheritdoc cref="LeaseKeeper.IsValid"/>
     internal bool IsValid => _client!.LeaseKeeper.IsValid(_kept!);
 
+    /// <inheritdoc cref="LeaseKeeper.IsOverdue"/>
+    internal bool IsOverdue => _client!.LeaseKeeper.IsOverdue(_kept!);
+
     /// <summary>Changes the time between renewals, which is a third of the time to live by default.</summary>
     internal void RenewEvery(TimeSpan interval) =>
         _client!.LeaseKeeper.RenewEvery(_kept!, Operation.MillisecondsOf(interval));

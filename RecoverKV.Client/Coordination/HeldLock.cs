@@ -18,6 +18,7 @@ public sealed class HeldLock : IAsyncDisposable
 {
     private readonly Func<CancellationToken> _lost;
     private readonly Func<ValueTask>? _release;
+    private readonly LockWaiter? _waiter;
 
     /// <summary>Creates a lock for a fake <see cref="IRecoverKvClient"/>. No cluster knows it.</summary>
     /// <param name="key">The value of <see cref="Key"/>.</param>
@@ -27,8 +28,8 @@ public sealed class HeldLock : IAsyncDisposable
     public HeldLock(string key, long token, Func<ValueTask>? release = null, CancellationToken lost = default) =>
         (Key, Token, _release, _lost) = (key, token, release, () => lost);
 
-    internal HeldLock(LockWaiter waiter) =>
-        (Key, Token, _release, _lost) = (waiter.Key, waiter.Token, waiter.LeaveAsync, () => waiter.Lease.Lost);
+    internal HeldLock(LockWaiter waiter) => (Key, Token, _release, _lost, _waiter) =
+        (waiter.Key, waiter.Token, waiter.LeaveAsync, () => waiter.Lease.Lost, waiter);
 
     /// <summary>The fencing token. Every later holder of the lock has a higher one.</summary>
     public long Token { get; }
@@ -45,6 +46,9 @@ public sealed class HeldLock : IAsyncDisposable
     /// A condition that is true while this client holds the lock. Add it to a transaction that must not run otherwise.
     /// </summary>
     public Condition IsOwner => LockWaiter.Owns(Key, Token);
+
+    /// <inheritdoc cref="Lease.IsOverdue"/>
+    internal bool IsOverdue => _waiter!.Lease.IsOverdue;
 
     /// <summary>
     /// Releases the lock to the next waiter. A failure is not reported; the lock is then released when its lease

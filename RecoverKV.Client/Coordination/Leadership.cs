@@ -46,6 +46,9 @@ public sealed class Leadership : IAsyncDisposable
     /// </summary>
     public Condition IsOwner => _held.IsOwner;
 
+    /// <inheritdoc cref="Lease.IsOverdue"/>
+    internal bool IsOverdue => _held.IsOverdue;
+
     /// <summary>Announces a new value to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
     public Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>

@@ -38,6 +38,9 @@ internal sealed class KeptLease(long id, long granted, long timeToLive, long sin
     /// <summary>From then on the nodes may have ended it. Clocks run within 10% of each other's rate.</summary>
     internal long EndsAt => _since + TimeToLive - TimeToLive / 10;
 
+    /// <summary>When the whole time to live has passed since the last renewal.</summary>
+    internal long ExpiresAt => _since + TimeToLive;
+
     internal void KeptAlive(long askedAt)
     {
         _since = Math.Max(_since, askedAt);

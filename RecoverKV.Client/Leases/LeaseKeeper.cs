@@ -35,6 +35,7 @@ internal sealed class LeaseKeeper(
             else Add(lease);
         }
 
+        map.NeedsSweep();
         return lease;
     }
 
@@ -53,6 +54,12 @@ internal sealed class LeaseKeeper(
     internal bool IsValid(KeptLease lease)
     {
         lock (_gate) return !lease.IsCancellationRequested && clock() < lease.EndsAt;
+    }
+
+    /// <summary>Whether the whole time to live has passed without a renewal, as after the machine has slept.</summary>
+    internal bool IsOverdue(KeptLease lease)
+    {
+        lock (_gate) return clock() >= lease.ExpiresAt;
     }
 
     /// <summary>A lease is not relied on any more.</summary>

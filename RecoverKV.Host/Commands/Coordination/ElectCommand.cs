@@ -45,7 +45,7 @@ internal static class ElectCommand
                     parsed, $"the leadership of {FailureText.OneLine(election)}", async (client, options, cancellation) =>
                     {
                         var held = await client.CampaignAsync(election, told, options, cancellation);
-                        return new Held(held.Token, held.Key, held, held.Lost);
+                        return new Held(held.Token, held.Key, held, () => held.IsOverdue, held.Lost);
                     });
             });
         command.With(name, value, observe, JsonOutput.NewOption());

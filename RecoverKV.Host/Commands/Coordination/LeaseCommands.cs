@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
@@ -131,18 +132,20 @@ internal static class LeaseCommands
     /// <exception cref="NotDoneException">It may have: nobody answered for as long as it lives.</exception>
     private static async Task KeepAliveAsync(RecoverKvClient client, long lease, CancellationToken interrupt)
     {
-        var (lives, heard) = (TimeSpan.Zero, Environment.TickCount64);
+        var (lives, heard) = (TimeSpan.Zero, Uptime.Now);
         while (true)
         {
             try
             {
-                var asked = Environment.TickCount64;
+                var asked = Uptime.Now;
                 if (await client.KeepAliveAsync(lease, interrupt) is not { } state) return;
                 (lives, heard) = (TimeSpan.FromMilliseconds(state.TimeToLive), asked);
-                await Task.Delay(lives / 3 < MaxPause ? lives / 3 : MaxPause, interrupt);
+                var due = asked + (long)(lives / 3 < MaxPause ? lives / 3 : MaxPause).TotalMilliseconds;
+                // A timer stands still while the machine sleeps.
+                while (due - Uptime.Now is > 0 and var left) await Task.Delay((int)Math.Min(left, 1000), interrupt);
             }
             catch (NotDoneException e) when (e is not AccessDeniedException
-                && Environment.TickCount64 - heard < lives.TotalMilliseconds)
+                && Uptime.Now - heard < lives.TotalMilliseconds)
             {
                 // It still lives, and the nodes may come back.
                 await Task.Delay(Again, interrupt);

@@ -22,7 +22,7 @@ internal static class LockCommand
             return runner.Read(parsed, $"the lock {FailureText.OneLine(which)}", async (client, options, cancellation) =>
             {
                 var held = await client.LockAsync(which, options, cancellation);
-                return new Held(held.Token, held.Key, held, held.Lost);
+                return new Held(held.Token, held.Key, held, () => held.IsOverdue, held.Lost);
             });
         });
         command.With(name, JsonOutput.NewOption());

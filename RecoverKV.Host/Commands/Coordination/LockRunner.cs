@@ -10,8 +10,9 @@ namespace RecoverKV.Host.Commands;
 /// <param name="Token">Its fencing token.</param>
 /// <param name="Key">The key that stands for it.</param>
 /// <param name="End">Gives it back.</param>
+/// <param name="IsOverdue">Whether its lease has not been renewed for a whole time to live.</param>
 /// <param name="Lost">Cancelled when it may be another one's soon.</param>
-internal sealed record Held(long Token, string Key, IAsyncDisposable End, CancellationToken Lost);
+internal sealed record Held(long Token, string Key, IAsyncDisposable End, Func<bool> IsOverdue, CancellationToken Lost);
 
 /// <summary>
 /// Acquires a lock or the leadership of an election, and holds it while a program runs or until a signal arrives.
@@ -123,9 +124,11 @@ internal sealed class LockRunner
             return true;
         }
 
-        // The loss is reported at least this long before the lease can expire.
+        // The loss is reported at least this long before the lease can expire, unless the machine sleeps.
         var later = Task.Delay(options.TimeToLive / 10, CancellationToken.None);
-        if (await Task.WhenAny(ended, later) != ended) tree.Kill();
+        while (!ended.IsCompleted && !later.IsCompleted && !held.IsOverdue())
+            await Task.WhenAny(ended, later, Task.Delay(Timing.Sweep, CancellationToken.None));
+        if (!ended.IsCompleted) tree.Kill();
         await ended;
         return false;
     }
