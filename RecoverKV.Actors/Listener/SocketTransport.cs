@@ -86,8 +86,9 @@ internal sealed class SocketTransport : Transport
     {
         ResolveCache.EndWith(System);
         var host = Config.GetString("hostname") is { Length: > 0 } name ? name : IPAddress.Any.ToString();
-        var servers = ListenAddresses.Bind(
-            await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"), Config.GetInt("backlog"), Prepare);
+        var addresses = await ListenAddresses
+            .OfAsync(host, _context.Resolver, _log.Write, Config.GetBoolean("dns-use-ipv6")).ConfigureAwait(false);
+        var servers = ListenAddresses.Bind(addresses, Config.GetInt("port"), Config.GetInt("backlog"), Prepare);
         var listeners = servers.ConvertAll(server => new NodeSockets.Listener(server));
         _stopListening = () => listeners.ForEach(listener => listener.Dispose());
         _loop = _acceptor.KeepLoop();
@@ -155,15 +156,6 @@ internal sealed class SocketTransport : Transport
     private void Log(LogEventType type, Member peer, string? line)
     {
         if (line is not null && !_ends) _log.Write(type, line, ("peer", peer.Node.Name));
-    }
-
-    private async Task<IPAddress[]> AddressesAsync(string host)
-    {
-        var addresses = await ListenAddresses.OfAsync(host, _context.Resolver).ConfigureAwait(false);
-        if (!host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)) return addresses;
-        // .NET resolves the machine's own name to the addresses of all interfaces, which may include public ones.
-        var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        return [Array.Find(addresses, a => a.AddressFamily == family) ?? addresses[0]];
     }
 
     private void Prepare(Socket server)

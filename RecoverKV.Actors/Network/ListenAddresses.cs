@@ -1,23 +1,43 @@
 using System.Net;
 using System.Net.Sockets;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Actors.Network;
 
 /// <summary>Finds the addresses of a configured host, and listens on them.</summary>
 internal static class ListenAddresses
 {
-    /// <summary>Returns an IP address as it is, and for a name those of its addresses that this machine has. For
-    /// example, <c>localhost</c> often resolves to <c>::1</c> in containers that have no IPv6.</summary>
+    /// <summary>Decides where a port listens; every listener asks here. It returns an IP address as it is, and for a
+    /// name those of its addresses that this machine has. The machine's own name gives one address.</summary>
+    /// <param name="host">The configured host. <c>localhost</c> is both loopback addresses, because clients differ in
+    /// which one they try first.</param>
+    /// <param name="resolver">Resolves a name.</param>
+    /// <param name="log">Receives a warning if any other name gives only loopback addresses.</param>
+    /// <param name="prefersIPv6">Whether the machine's own name gives its IPv6 address if it has both kinds.</param>
     /// <exception cref="SocketException">The name does not resolve, or only to addresses of other machines.</exception>
-    internal static async Task<IPAddress[]> OfAsync(string host, NameResolver resolver)
+    internal static async Task<IPAddress[]> OfAsync(
+        string host, NameResolver resolver, Action<LoggedEvent>? log = null, bool prefersIPv6 = false)
     {
+        if (IPAddress.TryParse(Hosts.Bare(host), out var address))
+            return [!Socket.OSSupportsIPv6 && address.Equals(IPAddress.IPv6Any) ? IPAddress.Any : address];
+        if (Hosts.IsLoopback(host)) return LocalOf(host, [IPAddress.Loopback, IPAddress.IPv6Loopback]);
+
         var all = await resolver.ResolveAsync(host).ConfigureAwait(false);
-        if (!Socket.OSSupportsIPv6 && all is [var only] && only.Equals(IPAddress.IPv6Any)) return [IPAddress.Any];
-        if (IPAddress.TryParse(Hosts.Bare(host), out _)) return all;
-        return Array.FindAll(all, IsLocal) is { Length: > 0 } local ? local : throw new SocketException(
-            (int)SocketError.AddressNotAvailable,
-            $"{host} resolves to {string.Join(", ", all.AsEnumerable())}, but this machine has no such address");
+        if (host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase))
+            all = [await OfOwnNameAsync(host, all[0], prefersIPv6).ConfigureAwait(false)];
+        var local = LocalOf(host, all);
+        if (Array.TrueForAll(local, IPAddress.IsLoopback))
+        {
+            log?.Invoke(new LoggedEvent(
+                LogEvents.SettingWarning,
+                $"{host} resolves to the loopback address {local[0]}, so other machines cannot reach the ports that "
+                + "listen on it. Correct the hosts file, or set an IP address in recoverkv.bind.host and as the host "
+                + "of each API."));
+        }
+
+        return local;
     }
 
     /// <summary>Listens on the same port at all of these addresses, or at none.</summary>
@@ -46,6 +66,29 @@ internal static class ListenAddresses
             throw;
         }
     }
+
+    // To the addresses of the machine's own name, .NET appends those of all interfaces, which may be public. Only the
+    // first result of a lookup is certain to belong to the name.
+    private static async Task<IPAddress> OfOwnNameAsync(string host, IPAddress first, bool prefersIPv6)
+    {
+        var family = prefersIPv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        if (first.AddressFamily == family) return first;
+        try
+        {
+            var found = await WorkerThreads.RunAsync(() => Dns.GetHostAddresses(host, family)).ConfigureAwait(false);
+            return found.FirstOrDefault(first);
+        }
+        catch (SocketException)
+        {
+            // The name has no address of that family.
+            return first;
+        }
+    }
+
+    private static IPAddress[] LocalOf(string host, IPAddress[] all) =>
+        Array.FindAll(all, IsLocal) is { Length: > 0 } local ? local : throw new SocketException(
+            (int)SocketError.AddressNotAvailable,
+            $"{host} resolves to {string.Join(", ", all.AsEnumerable())}, but this machine has no such address");
 
     private static bool IsLocal(IPAddress address)
     {

@@ -75,7 +75,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         var credentials = api.Tls ? node.Credentials : null;
         try
         {
-            var addresses = await ListenAddresses.OfAsync(api.Host, NameResolver.System);
+            var addresses = await ListenAddresses.OfAsync(api.Host, NameResolver.System, log);
             var listeners = ListenAddresses.Bind(addresses, api.Port, backlog: int.MaxValue);
             return new ActorEndpoint(node, listeners, credentials, log);
         }

@@ -83,12 +83,8 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
 
     private async Task AddAsync(KestrelServerOptions options, ListenUrl url)
     {
-        // Some clients resolve localhost to ::1 first.
-        if (url.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
-            options.ListenLocalhost(url.Port, listen => Listen(listen, url.Tls));
-        else
-            foreach (var address in await ListenAddresses.OfAsync(url.Host, port.Resolver))
-                options.Listen(new IPEndPoint(address, url.Port), listen => Listen(listen, url.Tls));
+        foreach (var address in await ListenAddresses.OfAsync(url.Host, port.Resolver, port.Log))
+            options.Listen(new IPEndPoint(address, url.Port), listen => Listen(listen, url.Tls));
     }
 
     private void Listen(ListenOptions listen, bool hasTls)
