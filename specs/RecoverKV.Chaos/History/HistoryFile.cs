@@ -20,7 +20,7 @@ public static class HistoryFile
 
         public Writer(string path)
         {
-            _file = new StreamWriter(path);
+            _file = new StreamWriter(path) { NewLine = "\n" };
             _file.WriteLine(JsonSerializer.Serialize(new Mark(Format)));
         }
 

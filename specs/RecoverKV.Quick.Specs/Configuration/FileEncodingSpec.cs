@@ -21,7 +21,7 @@ public sealed class FileEncodingSpec : IDisposable
     {
         var encoding = Encoding.GetEncoding(name);
         var text = WithFourthLine("data = \"/tmp/caf\u00E9-\U0001F600\" # \u20AC");
-        Assert.Equal("/tmp/caf\u00E9-\U0001F600", Load([.. encoding.Preamble, .. encoding.GetBytes(text)]).Data);
+        AssertPath("/tmp/caf\u00E9-\U0001F600", Load([.. encoding.Preamble, .. encoding.GetBytes(text)]).Data);
     }
 
     // Latin-1 turns each character below U+0100 into the byte of that value: 0x80 is the euro sign of Windows-1252.
@@ -31,7 +31,7 @@ public sealed class FileEncodingSpec : IDisposable
     [InlineData("data = \"/tmp/x\" # \u00FC\u00DF")]
     [InlineData("# \u00F0\ndata = /tmp/x # \u00E2\n# \u00C3")]
     public void Windows_1252_bytes_in_a_comment_are_ignored(string line) =>
-        Assert.Equal("/tmp/x", Load(Encoding.Latin1.GetBytes(WithFourthLine(line) + "# \u00E9")).Data);
+        AssertPath("/tmp/x", Load(Encoding.Latin1.GetBytes(WithFourthLine(line) + "# \u00E9")).Data);
 
     [Theory]
     [InlineData("data = \"/tmp/caf\u00E9\"", 4)]
@@ -54,7 +54,7 @@ public sealed class FileEncodingSpec : IDisposable
         StringComparison.Ordinal);
 
     [Fact]
-    public void Typographic_quotes_are_kept_in_quotes_and_ignored_in_comments() => Assert.Equal(
+    public void Typographic_quotes_are_kept_in_quotes_and_ignored_in_comments() => AssertPath(
         "/tmp/\u201Cx\u201D",
         Load(Encoding.UTF8.GetBytes(WithFourthLine("data = \"/tmp/\u201Cx\u201D\" # \u201Cy\u201D"))).Data);
 
@@ -76,14 +76,14 @@ public sealed class FileEncodingSpec : IDisposable
     public void A_replacement_character_that_the_file_really_contains_is_kept()
     {
         var text = WithFourthLine("data = \"/tmp/caf\uFFFD\"") + "# ";
-        Assert.Equal("/tmp/caf\uFFFD", Load([.. Encoding.UTF8.GetBytes(text), 0xE9]).Data);
+        AssertPath("/tmp/caf\uFFFD", Load([.. Encoding.UTF8.GetBytes(text), 0xE9]).Data);
     }
 
     [Fact]
     public void The_size_limit_counts_bytes()
     {
         var text = ("\uFEFF" + WithFourthLine("data = /tmp/x") + "#").PadRight(128 * 1024, 'x');
-        Assert.Equal("/tmp/x", Load(Encoding.Unicode.GetBytes(text)).Data);
+        AssertPath("/tmp/x", Load(Encoding.Unicode.GetBytes(text)).Data);
         Assert.Equal(
             $"{_file}: The configuration file is larger than 256KiB.", Refusal(Encoding.Unicode.GetBytes(text + "x")));
     }
@@ -98,4 +98,6 @@ public sealed class FileEncodingSpec : IDisposable
     }
 
     private string Refusal(byte[] bytes) => Assert.Throws<InvalidSettingsException>(() => Load(bytes)).Message;
+
+    private static void AssertPath(string expected, string actual) => Assert.Equal(Path.GetFullPath(expected), actual);
 }

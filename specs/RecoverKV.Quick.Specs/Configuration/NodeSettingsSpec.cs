@@ -436,7 +436,7 @@ public class NodeSettingsSpec
 
     [Fact]
     public void A_file_may_use_a_value_of_its_own_several_times() =>
-        Assert.Equal("/x/y/node1", NodeSettings.Load(NodeSettings.Parse(
+        Assert.Equal(Path.GetFullPath("/x/y/node1"), NodeSettings.Load(NodeSettings.Parse(
             Minimal + "\nroot = /x\nplace = ${root}/y\n"
             + "recoverkv {\n data = ${place}/node1\n chaos-secret = ${place}\n}")).Data);
 
@@ -444,7 +444,7 @@ public class NodeSettingsSpec
     public void A_file_that_is_not_there_is_named()
     {
         var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load("/no/such.conf", []));
-        Assert.Contains("/no/such.conf", error.Message, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFullPath("/no/such.conf"), error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Configuration;
@@ -7,9 +8,11 @@ namespace RecoverKV.Specs.Configuration;
 /// <summary>What a node says to settings of TLS, and to files, that cannot work.</summary>
 public sealed class TlsSettingsSpec : IDisposable
 {
-    private readonly TestCertificates _certificates = new("a", "b");
+    private TestCertificates? _certificates;
 
-    public void Dispose() => _certificates.Dispose();
+    private TestCertificates Certificates => _certificates ??= new("a", "b");
+
+    public void Dispose() => _certificates?.Dispose();
 
     [Theory]
     [InlineData("10.0.0.1", "")]
@@ -33,10 +36,10 @@ public sealed class TlsSettingsSpec : IDisposable
     [Fact]
     public void With_certificates_no_secret_is_needed()
     {
-        var settings = Load("10.0.0.1", _certificates.Settings("a"), secret: "");
+        var settings = Load("10.0.0.1", Certificates.Settings("a"), secret: "");
         Assert.True(settings.Tls is { On: true, ClientsNeedCertificates: true });
         Assert.Empty(settings.Secret);
-        Assert.False(Load("10.0.0.1", _certificates.Settings("a", "optional")).Tls.ClientsNeedCertificates);
+        Assert.False(Load("10.0.0.1", Certificates.Settings("a", "optional")).Tls.ClientsNeedCertificates);
     }
 
     [Theory]
@@ -53,8 +56,9 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("key", "/no/such.key", "recoverkv.tls.key is \"/no/such.key\": expected a readable PEM file")]
     [InlineData("authority", "", "recoverkv.tls.authority is empty")]
     [InlineData("authority", "/no/such.pem", "recoverkv.tls.authority is \"/no/such.pem\"")]
-    public void What_is_missing_is_named_with_its_key(string key, string value, string what) =>
-        Refused(what, "10.0.0.1", $"{_certificates.Settings("a")}\ntls.{key} = \"{value}\"");
+    public void What_is_missing_is_named_with_its_key(string key, string value, string what) => Refused(
+        value.StartsWith('/') ? what.Replace(value, Path.GetFullPath(value), StringComparison.Ordinal) : what,
+        "10.0.0.1", $"{Certificates.Settings("a")}\ntls.{key} = \"{value}\"");
 
     [Theory]
     [InlineData(
@@ -65,9 +69,10 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("a", "b", "recoverkv.tls.key is", "the private key, in PEM format, of the certificate in ")]
     public void A_certificate_that_is_not_the_nodes_is_refused(string certificate, string key, string what, string why)
     {
-        var own = _certificates.Own;
-        var files = $"tls.certificate = \"{own.Certificate(certificate)}\"\ntls.key = \"{own.Key(key)}\"";
-        var message = Refused(what, "10.0.0.1", $"{_certificates.Settings("a")}\n{files}");
+        var own = Certificates.Own;
+        var files = $"tls.certificate = {HoconText.Quote(own.Certificate(certificate))}\n"
+            + $"tls.key = {HoconText.Quote(own.Key(key))}";
+        var message = Refused(what, "10.0.0.1", $"{Certificates.Settings("a")}\n{files}");
         Assert.Contains(why, message, StringComparison.Ordinal);
     }
 
@@ -77,7 +82,7 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("authority")]
     public void What_is_no_PEM_is_refused(string key)
     {
-        var file = _certificates.At("noise.pem");
+        var file = Certificates.At("noise.pem");
         foreach (var text in new[]
         {
             "", "hello", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", new string('x', 2_000_000)
@@ -86,27 +91,29 @@ public sealed class TlsSettingsSpec : IDisposable
             File.WriteAllText(file, text);
             Refused(
                 $"recoverkv.tls.{key} is \"{file}\"", "10.0.0.1",
-                $"{_certificates.Settings("a")}\ntls.{key} = \"{file}\"");
+                $"{Certificates.Settings("a")}\ntls.{key} = {HoconText.Quote(file)}");
         }
 
         var noise = new byte[5000];
         new Random(5).NextBytes(noise);
         File.WriteAllBytes(file, noise);
         Refused(
-            $"recoverkv.tls.{key} is \"{file}\"", "10.0.0.1", $"{_certificates.Settings("a")}\ntls.{key} = \"{file}\"");
+            $"recoverkv.tls.{key} is \"{file}\"", "10.0.0.1",
+            $"{Certificates.Settings("a")}\ntls.{key} = {HoconText.Quote(file)}");
     }
 
     [Fact]
     public void A_key_with_a_password_is_refused()
     {
         using var key = ECDsa.Create();
-        key.ImportFromPem(File.ReadAllText(_certificates.Own.Key("a")));
-        var file = _certificates.At("locked.key");
+        key.ImportFromPem(File.ReadAllText(Certificates.Own.Key("a")));
+        var file = Certificates.At("locked.key");
         File.WriteAllText(file, key.ExportEncryptedPkcs8PrivateKeyPem(
             "x", new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000)));
         Assert.Contains(
             "expected an unencrypted private key",
-            Refused("recoverkv.tls.key is", "10.0.0.1", $"{_certificates.Settings("a")}\ntls.key = \"{file}\""),
+            Refused(
+                "recoverkv.tls.key is", "10.0.0.1", $"{Certificates.Settings("a")}\ntls.key = {HoconText.Quote(file)}"),
             StringComparison.Ordinal);
     }
 
@@ -119,7 +126,7 @@ public sealed class TlsSettingsSpec : IDisposable
     public void The_endpoint_has_TLS_as_the_node_beyond_loopback(string host, string tls, bool node, bool has)
     {
         var more = $"grpc.enabled = on\ngrpc.host = {host}\ngrpc.tls = \"{tls}\"\n";
-        Assert.Equal(has, Load("127.0.0.1", more + (node ? _certificates.Settings("a") : "")).Grpc.Tls);
+        Assert.Equal(has, Load("127.0.0.1", more + (node ? Certificates.Settings("a") : "")).Grpc.Tls);
     }
 
     [Fact]

@@ -1,8 +1,10 @@
+using System.Net.Sockets;
+
 namespace RecoverKV.Specs.Host;
 
 public sealed class BenchArgumentsSpec
 {
-    [LinuxTheory]
+    [Theory]
     [InlineData("bench")]
     [InlineData("bench", "bogus")]
     [InlineData("bench", "simple", "--count", "0")]
@@ -22,7 +24,6 @@ public sealed class BenchArgumentsSpec
     [InlineData("bench", "multi", "--set", "recoverkv.lease=-1s")]
     [InlineData("bench", "multi", "--json", "/no/such/folder/report.json")]
     [InlineData("bench", "multi", "--html", "/no/such/folder/report.html")]
-    [InlineData("bench", "multi", "--data", "/dev/null/folder")]
     [InlineData("bench", "mixed", "--reads", "1.01")]
     [InlineData("bench", "mixed", "--reads", "-0.1")]
     [InlineData("bench", "mixed", "--reads", "NaN")]
@@ -49,15 +50,22 @@ public sealed class BenchArgumentsSpec
     }
 
     [Fact]
+    public Task A_data_directory_inside_a_file_is_impossible() => Impossible_arguments_get_one_line_and_exit_code_2(
+        "bench", "multi", "--data", Path.Combine(Repository.Root, "LICENSE", "folder"));
+
+    [Fact]
     public async Task A_cluster_that_is_not_there_gets_one_line_and_exit_code_3()
     {
         using var terminal = new TestTerminal();
         string[] args = ["bench", "multi", "--contact", "127.0.0.1:1", "--timeout", "0.2"];
         Assert.Equal(3, await TestedCli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Output);
-        Assert.Equal(
-            "recoverkv: not applied: No node answered at 127.0.0.1:1 within 0.2 s: Connection refused.\n",
-            terminal.Error);
+        // Windows retries a refused connection for longer than this timeout.
+        List<string> causes = [new SocketException((int)SocketError.ConnectionRefused).Message.TrimEnd('.')];
+        if (OperatingSystem.IsWindows()) causes.Add("the connection attempt timed out");
+        Assert.Contains(
+            terminal.Error,
+            causes.Select(why => $"recoverkv: not applied: No node answered at 127.0.0.1:1 within 0.2 s: {why}.\n"));
     }
 
     [Fact]

@@ -13,8 +13,7 @@ public sealed class CertsSpec : IDisposable
     [Fact]
     public async Task An_authority_and_certificates_of_nodes_and_a_client_are_made()
     {
-        var (code, output, _) = await RunAsync("certs", Path("made"));
-        Assert.Equal(ExitCode.Done, code);
+        var output = await SucceedAsync("certs", Path("made"));
         Assert.Equal(
             ["node1.pem", "node2.pem", "node3.pem", "client.pem", "authority.pem"],
             output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => System.IO.Path.GetFileName(l)));
@@ -33,10 +32,10 @@ public sealed class CertsSpec : IDisposable
     {
         string[] call =
             ["certs", Path("made"), "--node", "a@10.0.0.1", "--node", "a@db.example", "--client", "app", "--days", "7"];
-        await RunAsync(call);
+        await SucceedAsync(call);
         var authority = await File.ReadAllTextAsync(Path("made/authority.pem"));
         var first = await File.ReadAllTextAsync(Path("made/a.pem"));
-        await RunAsync(call);
+        await SucceedAsync(call);
         Assert.Equal(authority, await File.ReadAllTextAsync(Path("made/authority.pem")));
         Assert.NotEqual(first, await File.ReadAllTextAsync(Path("made/a.pem")));
         using var node = X509CertificateLoader.LoadCertificateFromFile(Path("made/a.pem"));
@@ -65,11 +64,11 @@ public sealed class CertsSpec : IDisposable
     [Fact]
     public async Task A_client_does_not_take_a_nodes_place()
     {
-        await RunAsync("certs", Path("made"), "--client", "app");
+        await SucceedAsync("certs", Path("made"), "--client", "app");
         Assert.Equal(["app.key", "app.pem", "authority.key", "authority.pem"],
             Directory.GetFiles(Path("made")).Select(System.IO.Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Equal(ExitCode.Usage, (await RunAsync("certs", Path("made"), "--node", "a", "--client", "a")).Code);
-        await RunAsync("certs", Path("made"), "--node", "a");
+        await SucceedAsync("certs", Path("made"), "--node", "a");
         var (code, _, error) = await RunAsync("certs", Path("made"), "--client", "a");
         Assert.Equal(ExitCode.NotDone, code);
         Assert.Contains("a.pem is a node certificate", error, StringComparison.Ordinal);
@@ -83,7 +82,7 @@ public sealed class CertsSpec : IDisposable
         Assert.Equal(ExitCode.NotDone, code);
         Assert.StartsWith("recoverkv: cannot create certificates in ", error, StringComparison.Ordinal);
 
-        await RunAsync("certs", Path("made"));
+        await SucceedAsync("certs", Path("made"));
         File.Delete(Path("made/authority.key"));
         (code, _, error) = await RunAsync("certs", Path("made"));
         Assert.Equal(ExitCode.NotDone, code);
@@ -93,7 +92,7 @@ public sealed class CertsSpec : IDisposable
     [Fact]
     public async Task A_client_s_files_are_checked_and_named_by_their_options()
     {
-        await RunAsync("certs", Path("made"));
+        await SucceedAsync("certs", Path("made"));
         var (authority, cert, key) = (Path("made/authority.pem"), Path("made/client.pem"), Path("made/client.key"));
         foreach (var (options, what) in new (string[], string)[]
         {
@@ -113,6 +112,13 @@ public sealed class CertsSpec : IDisposable
     }
 
     private string Path(string name) => System.IO.Path.Combine(_folder.FullName, name);
+
+    private static async Task<string> SucceedAsync(params string[] words)
+    {
+        var (code, output, error) = await RunAsync(words);
+        Assert.True(code == ExitCode.Done, error);
+        return output;
+    }
 
     private static async Task<(int Code, string Output, string Error)> RunAsync(params string[] words)
     {

@@ -6,7 +6,7 @@ namespace RecoverKV.Specs.Host;
 
 public sealed class CliSpec
 {
-    [LinuxTheory]
+    [Theory]
     [InlineData("bogus")]
     [InlineData("put")]
     [InlineData("put", "key")]

@@ -59,6 +59,7 @@ public sealed class JsonOutputSpec
     {
         using var folder = new TemporaryFolder();
         var run = await CommandRun.OfAsync(["certs", folder.Path, "--client", "app", "--days", "90d", "--json"]);
+        Assert.True(run.Code == ExitCode.Done, run.Error);
         var objects = run.Output.TrimEnd().Split('\n').Select(line => JsonElement.Parse(line)).ToList();
         Assert.Equal(["client", "ca"], objects.Select(o => o.GetProperty("role").GetString()));
         Assert.All(objects, o => Assert.True(File.Exists(o.GetProperty("file").GetString())));

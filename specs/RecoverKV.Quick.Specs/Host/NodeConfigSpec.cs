@@ -93,7 +93,7 @@ public sealed class NodeConfigSpec : IDisposable
         var settings = NodeConfig.Load(file, ["recoverkv.node=node3", "recoverkv.secret=0123456789abcdef"]);
         Assert.Equal(("node3", 4051), (settings.Self.Host, settings.Self.Port));
         Assert.Equal("0.0.0.0", settings.BindHost);
-        Assert.Equal("/data", settings.Data);
+        Assert.Equal(Path.GetFullPath("/data"), settings.Data);
     }
 
     private static string Root(string folder) =>

@@ -7,7 +7,7 @@ namespace RecoverKV.Specs.Host;
 internal sealed class TestTerminal : IDisposable
 {
     private readonly MemoryStream _output = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _error = new() { NewLine = "\n" };
     private readonly MemoryStream _input;
     private readonly TextWriter _sharedError;
 

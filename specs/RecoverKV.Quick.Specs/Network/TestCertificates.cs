@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Network;
+using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
 
 namespace RecoverKV.Specs.Network;
@@ -44,9 +45,9 @@ internal sealed class TestCertificates : IDisposable
     public string Settings(string node, string clients = "required") => $$"""
         tls {
           mode = on
-          certificate = "{{_own.Certificate(node)}}"
-          key = "{{_own.Key(node)}}"
-          authority = "{{_own.Authority}}"
+          certificate = {{HoconText.Quote(_own.Certificate(node))}}
+          key = {{HoconText.Quote(_own.Key(node))}}
+          authority = {{HoconText.Quote(_own.Authority)}}
           client-certificates = {{clients}}
         }
         """;

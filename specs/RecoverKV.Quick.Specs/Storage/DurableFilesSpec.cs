@@ -27,8 +27,8 @@ public sealed class DurableFilesSpec
         var made = folder.File("a/b/c");
         var first = DurableFiles.FirstMissing(made);
         DurableFiles.CreateDirectory(made);
-        File.WriteAllText(folder.File("a/file"), "x");
+        File.WriteAllText(folder.File("a", "file"), "x");
         DurableFiles.DeleteEmpty(made, first);
-        Assert.Equal([folder.File("a/file")], Directory.GetFileSystemEntries(folder.File("a")));
+        Assert.Equal([folder.File("a", "file")], Directory.GetFileSystemEntries(folder.File("a")));
     }
 }

@@ -90,7 +90,11 @@ public sealed class RescueSpec : IDisposable
         .EnumerateFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
         .Select(f => Path.GetFileName(f) == "lock" ? f : $"{f} {Hash(f)}"));
 
-    private static string Hash(string file) => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)));
+    private static string Hash(string file)
+    {
+        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        return Convert.ToHexString(SHA256.HashData(stream));
+    }
 
     /// <summary>Both folders have the state after the requests up to this uid, and nothing else is there.</summary>
     private void Has(long last)

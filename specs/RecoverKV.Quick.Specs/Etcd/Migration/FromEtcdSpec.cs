@@ -150,6 +150,7 @@ public sealed class FromEtcdSpec : IDisposable
             Plain("ip-10-0-0-1.eu-central-1.compute.internal", 1, "ETCD_INITIAL_CLUSTER=gone=http://10.0.0.9:2380"),
             Plain("db.east", 2), Plain("db.west", 3));
 
+        Assert.True(run.Code == ExitCode.Done, run.Error);
         var nodes = new ClusterDirectory(Cluster, 1).ReadNodes();
         Assert.Equal(3, nodes.Count);
         Assert.All(nodes, node => Assert.True(

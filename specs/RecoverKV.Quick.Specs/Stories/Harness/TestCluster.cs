@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host;
 using Version = RecoverKV.Client.Contracts.Version;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
@@ -273,7 +274,7 @@ internal sealed class TestCluster : IAsyncDisposable
             recoverkv {
               node = {{node}}
               members = [{{members}}]
-              data = "{{data}}"
+              data = {{HoconText.Quote(data)}}
               secret = "by which these nodes know each other"
               log-level = INFO
               # Specs that share a cluster must not inherit a verdict on delays from the faults of the one before.

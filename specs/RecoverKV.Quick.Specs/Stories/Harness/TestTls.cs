@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
@@ -42,9 +43,9 @@ internal sealed class TestTls
           secret = ""
           tls {
             mode = on
-            certificate = "{{_folder.Certificate(node)}}"
-            key = "{{_folder.Key(node)}}"
-            authority = "{{_folder.Authority}}"
+            certificate = {{HoconText.Quote(_folder.Certificate(node))}}
+            key = {{HoconText.Quote(_folder.Key(node))}}
+            authority = {{HoconText.Quote(_folder.Authority)}}
           }
         }
         """;
