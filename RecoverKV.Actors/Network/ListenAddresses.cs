@@ -10,7 +10,8 @@ namespace RecoverKV.Actors.Network;
 internal static class ListenAddresses
 {
     /// <summary>Decides where a port listens; every listener asks here. It returns an IP address as it is, and for a
-    /// name those of its addresses that this machine has. The machine's own name gives one address.</summary>
+    /// name those of its addresses that this machine has. The machine's own name gives at most one loopback address
+    /// and one other.</summary>
     /// <param name="host">The configured host. <c>localhost</c> is both loopback addresses, because clients differ in
     /// which one they try first.</param>
     /// <param name="resolver">Resolves a name.</param>
@@ -24,10 +25,9 @@ internal static class ListenAddresses
             return [!Socket.OSSupportsIPv6 && address.Equals(IPAddress.IPv6Any) ? IPAddress.Any : address];
         if (Hosts.IsLoopback(host)) return LocalOf(host, [IPAddress.Loopback, IPAddress.IPv6Loopback]);
 
-        var all = await resolver.ResolveAsync(host).ConfigureAwait(false);
-        if (host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase))
-            all = [await OfOwnNameAsync(host, all[0], prefersIPv6).ConfigureAwait(false)];
-        var local = LocalOf(host, all);
+        var local = host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)
+            ? await OfOwnNameAsync(host, prefersIPv6).ConfigureAwait(false)
+            : LocalOf(host, await resolver.ResolveAsync(host).ConfigureAwait(false));
         if (Array.TrueForAll(local, IPAddress.IsLoopback))
         {
             log?.Invoke(new LoggedEvent(
@@ -67,22 +67,16 @@ internal static class ListenAddresses
         }
     }
 
-    // To the addresses of the machine's own name, .NET appends those of all interfaces, which may be public. Only the
-    // first result of a lookup is certain to belong to the name.
-    private static async Task<IPAddress> OfOwnNameAsync(string host, IPAddress first, bool prefersIPv6)
+    // Windows and nss-myhostname answer for the machine's own name with all interfaces, which may be public.
+    private static async Task<IPAddress[]> OfOwnNameAsync(string host, bool prefersIPv6)
     {
         var family = prefersIPv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        if (first.AddressFamily == family) return first;
-        try
-        {
-            var found = await WorkerThreads.RunAsync(() => Dns.GetHostAddresses(host, family)).ConfigureAwait(false);
-            return found.FirstOrDefault(first);
-        }
-        catch (SocketException)
-        {
-            // The name has no address of that family.
-            return first;
-        }
+        var all = await WorkerThreads.RunAsync(() => OwnName.Resolve(host)).ConfigureAwait(false);
+        return
+        [
+            .. LocalOf(host, all).OrderBy(address => (IPAddress.IsLoopback(address), address.AddressFamily != family))
+                .DistinctBy(IPAddress.IsLoopback),
+        ];
     }
 
     private static IPAddress[] LocalOf(string host, IPAddress[] all) =>

@@ -44,6 +44,14 @@ public sealed class OwnNameSpec : IDisposable
         AssertListensAsync("fd00::1", "fd00::1 db1");
 
     [NamespaceFact("--net", "--mount", "--uts")]
+    public Task An_address_of_the_name_that_is_on_no_interface_is_passed_over() =>
+        AssertListensAsync("fd00::1", "10.7.0.1 db1\nfd00::1 db1");
+
+    [NamespaceFact("--net", "--mount", "--uts")]
+    public async Task A_loopback_line_in_the_hosts_file_does_not_hide_the_other_address() =>
+        Assert.DoesNotContain(Warning, await AssertListensAsync("10.6.0.1 127.0.1.1", "127.0.1.1 db1\n10.6.0.1 db1"));
+
+    [NamespaceFact("--net", "--mount", "--uts")]
     public async Task Every_port_warns_of_a_name_that_resolves_to_loopback()
     {
         var log = await AssertListensAsync("127.0.1.1", "127.0.1.1 db1");
@@ -70,7 +78,7 @@ public sealed class OwnNameSpec : IDisposable
     }
 
     // Returns the node's log.
-    private async Task<string> AssertListensAsync(string address, string hosts)
+    private async Task<string> AssertListensAsync(string addresses, string hosts)
     {
         await using var node = Start(hosts);
         Assert.Equal("ready", await node.LineAsync());
@@ -83,7 +91,9 @@ public sealed class OwnNameSpec : IDisposable
         ]);
 
         Assert.Equal(
-            Enumerable.Range(4051, 7).Select(port => new IPEndPoint(IPAddress.Parse(address), port)),
+            from port in Enumerable.Range(4051, 7)
+            from address in addresses.Split(' ')
+            select new IPEndPoint(IPAddress.Parse(address), port),
             await ListenersAsync(ports: 7));
         await StartedProgram.SignalAsync("TERM", node.Id);
         return await node.OutputAsync();
@@ -92,7 +102,8 @@ public sealed class OwnNameSpec : IDisposable
             async () => (await Commands.RunAsync([.. inside, "ss", "-Hltn"]))
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => IPEndPoint.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3]))
-                .OrderBy(listener => listener.Port).ToList(),
-            listeners => listeners.DistinctBy(listener => listener.Port).Count() >= ports);
+                .OrderBy(listener => (listener.Port, IPAddress.IsLoopback(listener.Address))).ToList(),
+            listeners => listeners.DistinctBy(listener => listener.Port).Count() >= ports
+                && listeners.Count >= ports * addresses.Split(' ').Length);
     }
 }
