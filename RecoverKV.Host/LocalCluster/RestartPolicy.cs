@@ -36,6 +36,6 @@ internal sealed class RestartPolicy
         return delay < MaxDelay ? delay : MaxDelay;
     }
 
-    /// <summary>Left in good order, or ended by SIGHUP, SIGINT, SIGKILL, SIGTERM or Stop-Process.</summary>
+    /// <summary>Stopped gracefully, or ended by SIGHUP, SIGINT, SIGKILL, SIGTERM or Stop-Process.</summary>
     private static bool EndedFromOutside(int exitCode) => exitCode is 0 or 129 or 130 or 137 or 143 or -1;
 }
