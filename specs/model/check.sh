@@ -44,9 +44,16 @@ search() {
 
 leases() {
   local bug
-  verify leases.pml ''
-  for bug in PromiseUnderLease ShortLeaseNeverEnds ShortLeaseOutlastsGrantor {Short,Long}LeaseNotAwaited; do
-    verify leases.pml '' "$bug" noLease
+  verify leases.pml MIXED=1
+  for bug in NoWaitForLease MinorityGrantsLease \
+    Lease{ForgottenInRestart,FromArrival,NeverEnds,GrantedAfterPromise,ExceedsView}; do
+    verify leases.pml MIXED=0 "$bug" noLease
+  done
+  for bug in LeaseWithoutSequencer PromiseUnderLease LongLeaseNotAwaited UnlistedLeasesIgnored; do
+    verify leases.pml MIXED=1 "$bug" noLease
+  done
+  for bug in Reach{Lease,LongLease,WaitSaved}; do
+    verify leases.pml MIXED=1 "$bug" unreached
   done
 }
 

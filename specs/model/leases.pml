@@ -1,72 +1,107 @@
 /*
- * Read leases against the first commit of the next view: R1, R5 and R8 of docs/internals/protocol.md. check.sh runs it.
+ * No read lease runs once a later view exists: R1, R2 and R5 of docs/internals/protocol.md. check.sh runs it.
  *
- * Node 0 is the sequencer. Node 1 asks for short leases, and node 2 does too or takes long ones from heartbeats. Time
- * passes in ticks, at one rate, and each timer holds the ticks that are left. A message may take any time or be lost.
- * A view that rests (R18) is one in which no round begins.
+ * The model covers the step from one view to the next. By induction, the leases of earlier views have ended, and
+ * quorums.pml shows that the step needs a majority of this view's members. Node 0 is the sequencer. Leases do not
+ * affect each other, so the model follows one holder. Any node is the candidate, at any time: no timeout or hint is
+ * trusted. Time passes in ticks, at one rate, and each timer holds the ticks that are left. A message may take any time
+ * or be lost.
  *
- * -DBUG  None, or one of these bugs of InjectedBugs.cs
+ * -DMIXED  1 if a node may restart as 0.5.0
+ * -DBUG    None, a bug of InjectedBugs.cs, or a situation that the search must reach
  */
-mtype = { None, PromiseUnderLease, ShortLeaseNeverEnds, ShortLeaseOutlastsGrantor, ShortLeaseNotAwaited,
-    LongLeaseNotAwaited }
+mtype = { None, NoWaitForLease, LeaseForgottenInRestart, LeaseFromArrival, LeaseNeverEnds, MinorityGrantsLease,
+    LeaseGrantedAfterPromise, LeaseExceedsView, LeaseWithoutSequencer, PromiseUnderLease, LongLeaseNotAwaited,
+    UnlistedLeasesIgnored, ReachLease, ReachLongLease, ReachWaitSaved }
 #define Bug(name) (BUG == name)
 
-#define LEASE 3
-#define SHORT 2
+#define NODES 3
+#define LEASE 2
 #define Max(a, b) ((a) > (b) -> (a) : (b))
 #define Min(a, b) ((a) < (b) -> (a) : (b))
 #define Less(t)   t = Max(t - 1, 0)
+#define Has(set, m) (((set) >> (m)) & 1)
+#define IsMajority(set) (2 * (Has(set, 0) + Has(set, 1) + Has(set, 2)) > NODES)
+#define when(condition, action) if :: (condition) -> action :: else fi
+#define reach(name, condition)  unreached = !(Bug(name) && (condition)); assert(unreached)
 
-byte bound[3];      /* until it may promise an epoch to another candidate than the sequencer */
-byte lease[3];      /* until its read lease ends */
-byte record[3];     /* the same, as the sequencer's node has recorded it */
-byte round;         /* what is left of a lease that counts from the start of the open round */
-byte asked[3];      /* what is left of a lease that counts from the follower's request or reading */
-byte reply[3];      /* the same for the grant on its way */
-bool promised[3], isLong[3];
-bool continues;     /* the sequencer is the candidate, in the same tenure */
-hidden byte n, noLease;
+byte holder, candidate;
+bool isHandover;
+byte promised, isOld;   /* sets of nodes */
+byte noted[NODES];      /* until the leases end that it has noted or assumes; at 0.5.0, until it is no longer bound */
 
-#define Awaited(f) (!continues || promised[f] || !record[f] \
-    || (isLong[f] -> Bug(LongLeaseNotAwaited) : Bug(ShortLeaseNotAwaited)))
+/* The holder's request: its duration, what is left of that, and who has granted it. At 0.5.0 it is a clock reading,
+   and a grant is the acknowledgement of a later heartbeat. */
+byte duration, asked, granted;
+byte lease;
 
-proctype follower(byte f) {
+/* The candidate. A promise that arrives late only lengthens the wait, so it arrives at once or never. */
+byte heard, wait;
+bool isCreated;
+hidden byte n, noLease, unreached;
+
+#define HasAuthority (candidate == 0 || isHandover)
+
+proctype member(byte m) {
 end: do
-    /* It acknowledges the round, which then has a majority. */
-    :: d_step { round && !promised[f] && !promised[0] -> bound[f] = LEASE; lease[0] = Max(lease[0], round) }
-    :: d_step { !promised[f] -> asked[f] = (isLong[f] -> LEASE : SHORT) }
-    /* A reading is echoed after a later round, so a long lease also ends before the sequencer's own. */
     :: d_step {
-        asked[f] && lease[0];
-        reply[f] = (Bug(ShortLeaseOutlastsGrantor) && !isLong[f] -> asked[f] : Min(asked[f], lease[0]));
-        record[f] = Max(record[f], reply[f]);
-        asked[f] = 0
+        duration && (!Has(promised, m) || Bug(LeaseGrantedAfterPromise)) && (!Has(isOld, m) || Has(isOld, holder));
+        granted = granted | (1 << m);
+        when(!(Has(isOld, holder) && Bug(LongLeaseNotAwaited)), noted[m] = Max(noted[m], duration))
     }
-    :: d_step { reply[f] && !promised[f] -> lease[f] = Max(lease[f], reply[f]); reply[f] = 0 }
-    :: d_step { continues || !bound[f] || Bug(PromiseUnderLease) -> promised[f] = true; lease[f] = 0 }
+    /* A promise to another candidate, or one that is lost. */
+    :: d_step { !Has(isOld, m) -> promised = promised | (1 << m); when(m == holder, lease = 0) }
+    /* Where either side is 0.5.0, there is no list. A candidate of 0.5.0 has restarted, so it does not continue a
+       tenure. After a handover it waits before its first commit, which counts as the creation of its view here. */
+    :: d_step {
+        (!(Has(isOld, m) || Has(isOld, candidate)) || !noted[m] || (HasAuthority && (m != 0 || isHandover))
+            || (Bug(PromiseUnderLease) && !Has(isOld, m)));
+        promised = promised | (1 << m); heard = heard | (1 << m);
+        when(m == holder, lease = 0);
+        if
+        :: Has(isOld, m) || Has(isOld, candidate) -> when(isHandover && !Bug(UnlistedLeasesIgnored), wait = LEASE)
+        :: else -> wait = Max(wait, noted[m])
+        fi;
+        skip
+    }
+    /* A restart. */
+    :: atomic {
+        if :: isOld = isOld & ~(1 << m) :: MIXED -> isOld = isOld | (1 << m) fi;
+        noted[m] = (Bug(LeaseForgottenInRestart) -> 0 : LEASE);
+        when(m == holder, lease = 0; duration = 0; asked = 0; granted = 0);
+        when(m == candidate, heard = 0; wait = 0)
+    }
     od
 }
 
+inline ask(time) { d_step { !Has(promised, holder) -> duration = time; asked = duration; granted = 0 } }
+
 init {
-    atomic { if :: isLong[2] = true :: skip fi; run follower(1); run follower(2) }
+    atomic {
+        select(holder : 0 .. 1); select(candidate : 0 .. 2);
+        if :: MIXED && candidate -> isHandover = true :: skip fi;
+        run member(0); run member(1); run member(2)
+    }
 end: do
     :: d_step {
-        Less(round);
-        for (n : 0 .. 2) {
-            Less(bound[n]); Less(record[n]); Less(asked[n]); Less(reply[n]);
-            if :: Bug(ShortLeaseNeverEnds) && n == 1 :: else -> Less(lease[n]) fi
-        }
-        skip
+        for (n : 0 .. NODES - 1) { Less(noted[n]) }
+        when(!Bug(LeaseNeverEnds), Less(lease));
+        Less(asked); Less(wait)
     }
-    :: d_step { !promised[0] -> round = LEASE; bound[0] = LEASE }
-    :: d_step { !promised[0] && !promised[1] && !promised[2] -> continues = true; promised[0] = true; lease[0] = 0 }
-    /* Its tenure has ended, with the record of its grants, so it waits like any other voter. */
-    :: d_step { !continues && !bound[0] -> promised[0] = true; lease[0] = 0 }
-    /* The next view commits. */
+    :: ask(1)
+    :: ask(LEASE + Bug(LeaseExceedsView))
     :: d_step {
-        promised[0] + promised[1] + promised[2] >= 2 && Awaited(1) && Awaited(2);
-        noLease = !lease[0] && !lease[1] && !lease[2];
-        assert(noLease)
+        (!Has(promised, holder) && (IsMajority(granted) || Bug(MinorityGrantsLease))
+            && (Has(granted, 0) || Bug(LeaseWithoutSequencer)));
+        lease = Max(lease, (Bug(LeaseFromArrival) -> duration : asked));
+        reach(ReachLease, lease && !Has(isOld, holder));
+        reach(ReachLongLease, lease && Has(isOld, holder))
     }
+    :: d_step {
+        IsMajority(heard) && Has(heard, candidate) && (!wait || Has(heard, holder) || Bug(NoWaitForLease));
+        isCreated = true;
+        reach(ReachWaitSaved, wait)
+    }
+    :: d_step { isCreated -> noLease = !lease; assert(noLease) }
     od
 }
