@@ -33,6 +33,9 @@ internal static class LogEvents
     public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
     public static readonly LogEventType WritesWaiting = new(2013, nameof(WritesWaiting), Warning);
     public static readonly LogEventType ClockPaused = new(2014, nameof(ClockPaused), Warning);
+    public static readonly LogEventType FollowerDropped = new(2015, nameof(FollowerDropped), Information);
+    public static readonly LogEventType SequencerDisconnected = new(2016, nameof(SequencerDisconnected), Information);
+    public static readonly LogEventType DisconnectionsIgnored = new(2017, nameof(DisconnectionsIgnored), Information);
 
     // Membership and the pool
     public static readonly LogEventType MembershipChanged = new(2100, nameof(MembershipChanged), Information);

@@ -10,7 +10,7 @@ internal enum InjectedBugs
     /// <summary>R5: reads are answered without a lease.</summary>
     NoLeaseCheck,
 
-    /// <summary>R5: a lease counts from when the heartbeat arrives.</summary>
+    /// <summary>R5: a read lease counts from when its grants arrive.</summary>
     LeaseFromArrival,
 
     /// <summary>R1, R3: messages of older epochs are taken.</summary>
@@ -37,7 +37,7 @@ internal enum InjectedBugs
     /// <summary>R8: the in-sync set shrinks without the promises of a majority.</summary>
     ShrinkWithoutMajority,
 
-    /// <summary>R8: commits do not wait for the lease of a dropped member.</summary>
+    /// <summary>R2: a view is created while a read lease runs.</summary>
     NoWaitForLease,
 
     /// <summary>R9: a new sequencer does not know which requests were executed.</summary>
@@ -49,7 +49,7 @@ internal enum InjectedBugs
     /// <summary>R6: gaps beyond the committed uid are filled, from anybody and with whatever epoch.</summary>
     HealBeyondCommitted,
 
-    /// <summary>R1: a member that acknowledged a heartbeat promises another epoch at once.</summary>
+    /// <summary>R1: a candidate of 0.5.0 gets a promise while a noted read lease runs.</summary>
     PromiseUnderLease,
 
     /// <summary>R12: messages of another store are taken.</summary>
@@ -57,9 +57,6 @@ internal enum InjectedBugs
 
     /// <summary>R5: each node goes by its own setting of the lease.</summary>
     LeaseOfEachNode,
-
-    /// <summary>R8: a late copy of an earlier run's acknowledgement is taken for the present run's.</summary>
-    OlderRunBelieved,
 
     /// <summary>R7: the history of views is cut at what is committed, whoever lacks it.</summary>
     HistoryTrimmedTooFar,
@@ -142,9 +139,8 @@ internal enum InjectedBugs
     /// <summary>R14: a replica that has had no lease for long keeps its watches.</summary>
     WatchesLeftBehind,
 
-    /// <summary>R1: a replica that starts promises at once, as if no run before it had just acknowledged a
-    /// heartbeat.</summary>
-    SilentBeforeStart,
+    /// <summary>R5: a replica that starts assumes that its previous process granted no read lease.</summary>
+    LeaseForgottenInRestart,
 
     /// <summary>R4: reads see the keys that a partly applied request has changed so far.</summary>
     PartialDeleteVisible,
@@ -154,10 +150,6 @@ internal enum InjectedBugs
 
     /// <summary>R13: a keep-alive is answered although the log goes on counting the age of its lease.</summary>
     RenewalNotLogged,
-
-    /// <summary>R1, R5: a replica whose sequencer has ended campaigns without waiting for the read leases that it
-    /// granted.</summary>
-    NoWaitAfterSequencerEnded,
 
     /// <summary>R1, R3: a replica takes batches from its own node's sequencer after it has promised a higher
     /// epoch.</summary>
@@ -213,16 +205,10 @@ internal enum InjectedBugs
     /// <summary>R17: all writes are forwarded for the principal of the first.</summary>
     ForwardedAsOther,
 
-    /// <summary>R5: a follower goes on reading by itself when its short lease has expired.</summary>
-    ShortLeaseNeverEnds,
+    /// <summary>R5: a replica goes on reading by itself when its read lease has expired.</summary>
+    LeaseNeverEnds,
 
-    /// <summary>R5: a short lease may outlast the sequencer's own.</summary>
-    ShortLeaseOutlastsGrantor,
-
-    /// <summary>R8: a view commits while a dropped member has a short lease.</summary>
-    ShortLeaseNotAwaited,
-
-    /// <summary>R8: a follower that takes its lease from heartbeats is treated like one that asks for it.</summary>
+    /// <summary>R5: the read leases that nodes of 0.5.0 take from heartbeats are not noted.</summary>
     LongLeaseNotAwaited,
 
     /// <summary>R8: a silent member is waited for until the silence limit.</summary>
@@ -276,9 +262,33 @@ internal enum InjectedBugs
     /// <summary>R5: a view records a lease time that has grown with the delays.</summary>
     LeaseTimeStretched,
 
-    /// <summary>R5: a view shortens the lease time while a longer lease may run.</summary>
-    LongerLeaseCutShort,
-
     /// <summary>R11: a view that is not joint admits an incarnation that began during its campaign.</summary>
     LateIncarnationAdmitted,
+
+    /// <summary>R5: a read lease needs no majority.</summary>
+    MinorityGrantsLease,
+
+    /// <summary>R5: a member that has promised a higher epoch grants a read lease.</summary>
+    LeaseGrantedAfterPromise,
+
+    /// <summary>R5: a read lease may be longer than a restarted member assumes.</summary>
+    LeaseExceedsView,
+
+    /// <summary>R5: a read lease needs no grant from the sequencer's node.</summary>
+    LeaseWithoutSequencer,
+
+    /// <summary>R2: after a handover, a promise of 0.5.0 counts as listing no read lease.</summary>
+    UnlistedLeasesIgnored,
+
+    /// <summary>R1: candidates for the same epoch wait for their timeouts.</summary>
+    RivalIgnored,
+
+    /// <summary>R1: the end of the sequencer's connections starts no election.</summary>
+    DisconnectionIgnored,
+
+    /// <summary>R1: a member that hears its sequencer supports a canvass.</summary>
+    HeardSequencerDeposed,
+
+    /// <summary>R1: the end of a connection counts however often its node has turned out to be alive.</summary>
+    ResetsTrusted,
 }

@@ -22,14 +22,10 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
         + "damaged one";
 
     private (string Text, Epoch View)? _otherHistory, _digestsDiffer, _lostWrites, _noQuorum;
-    private TimeSpan _startedAt;
     private (TimeSpan DueAt, string? Logged)? _warning;
 
     /// <summary>How this replica's data disagrees with that of others; null if it is not known to.</summary>
     public string? Disagreement => Current(_otherHistory) ?? Current(_digestsDiffer);
-
-    /// <summary>The replica starts.</summary>
-    public void Start() => _startedAt = context.Now;
 
     /// <summary>Which lost data prevents an election; null if none is known to.</summary>
     /// <param name="hasLostData">Whether this replica has no view because it lost its data.</param>
@@ -39,10 +35,9 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
         : null);
 
     /// <summary>What the view that this node leads waits for; null if it commits.</summary>
-    public WriteWait? WaitOfSequencer(TimeSpan now, SequencerOutput.Status status, bool isDiskStalled) =>
+    public WriteWait? WaitOfSequencer(SequencerOutput.Status status, bool isDiskStalled) =>
         isDiskStalled ? new($"writes wait for the disk of {context.Self.Node}")
         : status.StalledDisks is { } disks ? new(disks)
-        : now < status.OpensAt ? new("writes wait for the read lease of a dropped member", status.OpensAt - now)
         : null;
 
     /// <summary>What the election waits for; null if a sequencer is heard, or nothing is known yet.</summary>
@@ -52,9 +47,9 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
         if (silence <= lease / 2) return null;
         if (delay.SlowDisks is { Length: > 0 } slow && (continuesTenure || silence >= log.LeaseTime))
             return new($"the election waits for the disk of {string.Join(", ", slow)}");
-        if (silence < log.LeaseTime && !continuesTenure)
-            return new($"the election waits for the read lease of {log.View.Sequencer}", log.LeaseTime - silence);
-        var isLate = Times.Min(silence, now - _startedAt) > ReportAfterLeases * lease;
+        if (silence < log.LeaseTime && !continuesTenure && !timer.HasLostSequencer)
+            return new($"the election waits for the timeout of {log.View.Sequencer}", log.LeaseTime - silence);
+        var isLate = Times.Min(silence, now - context.StartedAt) > ReportAfterLeases * lease;
         return isLate && Current(_noQuorum) is { } noQuorum ? new(noQuorum) : null;
     }
 

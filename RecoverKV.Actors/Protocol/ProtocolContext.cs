@@ -27,6 +27,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>The local monotonic clock at the current input.</summary>
     public TimeSpan Now { get; set; }
 
+    /// <summary>When the replica began to take part.</summary>
+    public TimeSpan StartedAt { get; set; }
+
     /// <summary>R6: <see cref="ProtocolOptions.FetchTimeout"/>, and more where round trips are long.</summary>
     public TimeSpan FetchTimeout { get; set; } = options.FetchTimeout;
 

@@ -51,8 +51,8 @@ public sealed record ProtocolOptions
     /// <summary>Seed of election jitter and peer choice.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>How long a member that acknowledged a heartbeat promises no other epoch (L of R5), in the views that
-    /// this node makes: all members of a view go by the view's.</summary>
+    /// <summary>The election timeout and the longest read lease, in the views that this node makes:
+    /// all members of a view go by the view's.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromMilliseconds(1000);
 
     /// <summary>Time between heartbeats.</summary>
@@ -61,7 +61,7 @@ public sealed record ProtocolOptions
     /// <summary>A member that was not heard for this long is dropped from the in-sync set (R8).</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromMilliseconds(1000);
 
-    /// <summary>R5: the shortest read lease that a follower asks for. With zero, heartbeats grant it leases of
+    /// <summary>R5: the shortest read lease that a replica asks for. With zero, it always keeps one of
     /// <see cref="Lease"/>.</summary>
     internal TimeSpan ShortLease { get; init; }
 

@@ -51,6 +51,13 @@ public sealed partial class ReplicaCore
     /// <inheritdoc cref="Replication.Rest.OverdueAt"/>
     internal TimeSpan RestEndsAt => _parts.Rest.OverdueAt;
 
+    /// <summary>When the read lease ends that an election waits for. A tick at that moment continues it.</summary>
+    internal TimeSpan? TickDueAt => _parts.Election.AwaitedLease?.End;
+
+    /// <summary>Whether an election has just interrupted the service, which is likely to resume in a moment.</summary>
+    internal bool IsChangingView(TimeSpan now) => now - _parts.ElectionTimer.ChangedAt < _parts.Log.LeaseTime / 2
+        && _parts.Log.IsInSync && (_parts.ElectionTimer.HasLostSequencer || !Serves(now));
+
     /// <summary>R11: whether its disk is known to lack something.</summary>
     internal bool HasLostData => _parts.Service.DataLoss is not null;
 
@@ -159,6 +166,7 @@ public sealed partial class ReplicaCore
     {
         var (log, self) = (_parts.Log, _context.Self.Node);
         if (_parts.Leadership.HasSequencer) return self;
+        if (_parts.ElectionTimer.HasLostSequencer) return null;
         var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.Patience || _parts.Rest.CoversSilenceAt(now);
         return isHeard && log.HasView && log.IsViewCurrent && View.Sequencer != self ? View.Sequencer : null;
     }
@@ -175,6 +183,7 @@ public sealed partial class ReplicaCore
     internal bool IsSettled(TimeSpan now) =>
         Mode(now) == NodeMode.Alive && now - _parts.ElectionTimer.LastHeartbeat <= 2 * Options.HeartbeatInterval
         && _parts.Log.LeaseTime >= Options.Lease && !_parts.Survey.IsRunning && !IsForwarding
+        && !_parts.ElectionTimer.HasLostSequencer
         && Applied == _parts.Log.Entries.Held.Highest && !IsDiskFull && !_parts.Service.IsLeaving
         && !_machine.Watches.HasLate && State.History.IsSwept && !(IsSequencer && State.Leases.Count > 0);
 
@@ -212,8 +221,10 @@ public sealed partial class ReplicaCore
     internal TimeSpan SlowMajority => _context.Slack > TimeSpan.Zero ? _parts.Delay.RoundTrip : TimeSpan.Zero;
 
     private WriteWait? WritesWaitFor(TimeSpan now) =>
-        _parts.Leadership.Status is { } status ? _parts.Diagnostics.WaitOfSequencer(
-            now, status, isDiskStalled: JournalTrouble is not null || DiskWait(now) > 5 * Options.Window)
+        _parts.Election.AwaitedLease is var (holder, end) && now < end
+            ? new($"writes wait for the read lease of {(holder == NodeId.None ? "a member" : holder.Name)}", end - now)
+        : _parts.Leadership.Status is { } status ? _parts.Diagnostics.WaitOfSequencer(
+            status, isDiskStalled: JournalTrouble is not null || DiskWait(now) > 5 * Options.Window)
         : !_parts.Log.HasView || _parts.Log.IsRemoved || _parts.Rest.CoversSilenceAt(now) ? null
         : _parts.Diagnostics.WaitOfElection(now, HasSequencer);
 

@@ -109,13 +109,14 @@ public sealed partial class ReplicaCore
     /// clock; null if that is only known from now on.</param>
     public void Start(TimeSpan now, string? lost = null, TimeSpan? silentSince = null)
     {
-        _context.Now = now;
+        _context.Now = _context.StartedAt = now;
         _parts.Log.Entries.IsReplaying = false;
         _parts.Log.ExpectDurable();
         _parts.Isolation.Reached();
-        _parts.Diagnostics.Start();
         _parts.Transfer.Start();
         _parts.ElectionTimer.Start(silentSince ?? now);
+        if (_parts.Log.HasView && !_context.HasBug(InjectedBugs.LeaseForgottenInRestart))
+            _parts.Notes.AssumeGrants(silentSince ?? now);
         _parts.Recovery.Start(lost, FactCount);
         _parts.Identity.CheckOwnData();
         // The previous process may have ended between its last checkpoint and the truncation.
@@ -149,6 +150,7 @@ public sealed partial class ReplicaCore
         _embedded?.Tick();
         Settle();
         _parts.Upkeep.Tick();
+        _parts.Disconnections.Tick();
         _parts.Election.Tick();
         _parts.Diagnostics.Tick(WritesWaitFor(now));
         if (!_parts.Rest.CoversSilenceAt(now)) _parts.Relay.Tick();
@@ -215,8 +217,8 @@ public sealed partial class ReplicaCore
     /// <inheritdoc cref="SequencerInput.Disconnected"/>
     internal void Disconnected(TimeSpan now, NodeId node)
     {
-        if (!Begin(now)) return;
-        _parts.Leadership.Disconnected(node);
+        if (!Begin(now) || _parts.Service is not { Mismatch: null, DataLoss: null }) return;
+        _parts.Election.Disconnected(node);
         Settle();
     }
 

@@ -31,6 +31,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Delay = new QuorumDelay(context, Journal, Log);
         var timer = ElectionTimer = new ElectionTimer(context, Log, Delay);
         Rest = new Rest(context, Log, machine, timer);
+        Disconnections = new Disconnections(context, Log);
         Disk = new SlowDisk(context, Journal);
         Isolation = new Isolation(context, Log);
         Diagnostics = new Diagnostics(context, Log, timer, Delay);
@@ -40,7 +41,8 @@ internal sealed class ReplicaParts : IReplicaControl
         var integrity = new IntegrityCheck(machine);
         Lease = new ReadLease(context, Service, Log, machine, Rest);
         ReadIndex = new ReadIndex(context, Log, Lease);
-        Grants = new ShortLeaseGrants(context, Log, Lease, ReadIndex);
+        Notes = new LeaseNotes(context, Log);
+        Indexes = new ReadIndexService(context, Log, Lease, ReadIndex);
         Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
         Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
         Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, ReadIndex, tellSequencer);
@@ -61,15 +63,15 @@ internal sealed class ReplicaParts : IReplicaControl
         // Roles.
         Voter = new Voter(
             context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
-            Gaps, Rest);
+            Gaps, Rest, Notes);
         Election = new Election(
-            context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Lease, Grants, Rest);
+            context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Lease, Notes, Rest, Disconnections);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election);
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
-            Acknowledger, Gaps, Recovery, Election, Rest);
+            Acknowledger, Gaps, Recovery, Election, Rest, Notes);
     }
 
     public ServiceState Service { get; } = new();
@@ -83,7 +85,9 @@ internal sealed class ReplicaParts : IReplicaControl
     public QuorumDelay Delay { get; }
     public Rest Rest { get; }
     public SlowDisk Disk { get; }
-    public ShortLeaseGrants Grants { get; }
+    public Disconnections Disconnections { get; }
+    public LeaseNotes Notes { get; }
+    public ReadIndexService Indexes { get; }
     public Isolation Isolation { get; }
     public Diagnostics Diagnostics { get; }
     public ReadLease Lease { get; }

@@ -33,9 +33,13 @@ public sealed record View
     /// one. Empty before the first view, and in views of builds that did not know it.</summary>
     public Guid Cluster { get; init; }
 
-    /// <summary>R5: how long a member that acknowledged a heartbeat of this view promises no other epoch. Zero in views
-    /// of builds that went by each node's own setting.</summary>
+    /// <summary>R1, R5: the election timeout of this view, and its longest read lease. Zero in views of builds that
+    /// went by each node's own setting.</summary>
     public TimeSpan Lease { get; init; }
+
+    /// <summary>R5: whether all earlier read leases had ended when it was created, and its members note those that they
+    /// grant. False in a view that a node of 0.5.0 has created or passed on.</summary>
+    internal bool NotesLeases { get; init; }
 
     /// <summary>The largest message, in bytes, that a node of this store has sent: it can be raised, not lowered. Zero
     /// in views of builds that did not keep it.</summary>

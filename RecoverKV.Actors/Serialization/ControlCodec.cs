@@ -16,7 +16,7 @@ public static class ControlCodec
     /// <summary>The message types. Their order is part of the wire format.</summary>
     private static readonly Type[] Messages =
     [
-        Kept<Canvass>(), Kept<CanvassReply>(), Kept<RequestPromise>(), Kept<Promise>(), Kept<Refuse>(),
+        Kept<Canvass>(), Kept<CanvassReply>(), Kept<RequestPromiseForm>(), Kept<PromiseForm>(), Kept<Refuse>(),
         Kept<Handover>(), Kept<Synchronize>(), Kept<Synchronized>(), Kept<InstallView>(), Kept<AcceptedView>(),
         Kept<ViewWanted>(), Kept<Leaving>(), Kept<TailLost>(),
     ];
@@ -39,6 +39,12 @@ public static class ControlCodec
     /// <summary>Encodes a control message.</summary>
     public static byte[] Encode(PeerMessage message)
     {
+        message = message switch
+        {
+            RequestPromise m => new RequestPromiseForm(m.Epoch, m.Handover),
+            Promise m => new PromiseForm(m.Epoch, m.View, m.Contiguous, m.Committed),
+            _ => message,
+        };
         if (!Messages.Contains(message.GetType()))
             throw new SerializationException($"{message.GetType().Name} is not a control message.");
         using var stream = new MemoryStream();
@@ -65,7 +71,13 @@ public static class ControlCodec
         if (stream.Position < stream.Length) throw new FormatException("A control message has trailing bytes.");
         if (read is not PeerMessage message || !Messages.Contains(message.GetType()))
             throw new FormatException($"{read?.GetType().Name ?? "null"} is not a control message.");
-        return Nulls.IsIn(message) ? throw new FormatException($"{message.GetType().Name} is incomplete.") : message;
+        var decoded = message switch
+        {
+            RequestPromiseForm m => new RequestPromise(m.Epoch, m.Handover),
+            PromiseForm m => new Promise(m.Epoch, m.View, m.Contiguous, m.Committed),
+            _ => message,
+        };
+        return Nulls.IsIn(message) ? throw new FormatException($"{decoded.GetType().Name} is incomplete.") : decoded;
     }
 
     /// <summary>
@@ -79,6 +91,11 @@ public static class ControlCodec
 
     /// <summary>A type whose members the native program keeps, because Hyperion finds them by reflection.</summary>
     private static Type Kept<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>() => typeof(T);
+
+    // Hyperion writes every field, so these two fix the released ones. The others are in peer.proto.
+    internal sealed record RequestPromiseForm(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch);
+
+    internal sealed record PromiseForm(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch);
 
     /// <summary>The surrogate of a view. It uses the journal's format, to which fields can be added.</summary>
     internal sealed class ViewForm

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 using Peer = RecoverKV.Actors.Schema.Peer;
 
 namespace RecoverKV.Actors.Serialization;
@@ -10,6 +11,7 @@ namespace RecoverKV.Actors.Serialization;
 internal static class PeerMapping
 {
     private const int MaxSettings = 64;
+    private const int MaxLeases = ClientLimits.Nodes + 1;
 
     public static IMessage ToProto(PeerMessage message) => message switch
     {
@@ -29,6 +31,7 @@ internal static class PeerMapping
             WantsSurvey = m.WantsSurvey,
             Exclusion = (int)m.Exclusion,
             OffersShortLease = m.OffersShortLease,
+            Binds = m.Binds,
             Rest = m.Rest.Ticks,
         },
         HeartbeatAck m => new Peer.HeartbeatAck
@@ -56,8 +59,6 @@ internal static class PeerMapping
             Epoch = m.Epoch.Value,
             Run = m.Run,
             Number = m.Number,
-            Clock = m.Clock.Ticks,
-            Lease = m.Lease.Ticks,
         },
         ReadIndexReply m => new Peer.ReadIndexReply
         {
@@ -65,11 +66,23 @@ internal static class PeerMapping
             Run = m.Run,
             Number = m.Number,
             Index = m.Index.Value,
-            Clock = m.Clock.Ticks,
-            Lease = m.Lease.Ticks,
         },
-        Confirm m => new Peer.Probe { Run = m.Run, Request = m.Number },
-        ConfirmReply m => new Peer.ProbeReply { Epoch = m.Epoch.Value, Run = m.Run, Request = m.Number },
+        Confirm m => new Peer.Probe
+        {
+            Epoch = m.Epoch.Value,
+            Run = m.Run,
+            Request = m.Number,
+            Lease = m.Lease.Ticks,
+            LeaseFrom = m.Clock.Ticks,
+        },
+        ConfirmReply m => new Peer.ProbeReply
+        {
+            Epoch = m.Epoch.Value,
+            Run = m.Run,
+            Request = m.Number,
+            Lease = m.Lease.Ticks,
+            LeaseFrom = m.Clock.Ticks,
+        },
         Probe m => new Peer.Probe { Epoch = m.Epoch.Value, Number = m.Number, Clock = m.Clock.Ticks },
         ProbeReply m => new Peer.ProbeReply
         {
@@ -78,6 +91,7 @@ internal static class PeerMapping
             Clock = m.Clock.Ticks,
             Sync = m.Sync.Ticks,
             Pause = m.Pause.Ticks,
+            Uptime = m.Uptime.Ticks,
         },
         Fetch m => new Peer.Fetch
         {
@@ -105,7 +119,12 @@ internal static class PeerMapping
         {
             Settings = { m.Settings.Select(s => new Peer.Setting { Name = s.Name, Value = s.Value }) },
         },
-        _ => new Peer.Control { Message = Protobuf.Wrap(ControlCodec.Encode(message)) },
+        _ => new Peer.Control
+        {
+            Message = Protobuf.Wrap(ControlCodec.Encode(message)),
+            KnowsLeases = message is RequestPromise { AwaitsLeases: true } or Promise { Leases: not null },
+            Leases = { ((message as Promise)?.Leases ?? []).Select(ToProto) },
+        },
     };
 
     public static PeerMessage Read(string manifest, ReadOnlyMemory<byte> body) => manifest switch
@@ -119,6 +138,7 @@ internal static class PeerMapping
             WantsSurvey = m.WantsSurvey,
             Exclusion = (Exclusion)m.Exclusion,
             OffersShortLease = m.OffersShortLease,
+            Binds = m.Binds,
             Rest = new TimeSpan(m.Rest),
         },
         "h" when Peer.HeartbeatAck.Parser.Parse(body) is var m => new HeartbeatAck(
@@ -131,16 +151,13 @@ internal static class PeerMapping
             MayRest = m.MayRest,
         },
         "R" when Peer.ReadIndexRequest.Parser.Parse(body) is var m =>
-            new ReadIndexRequest(new Epoch(m.Epoch), m.Run, m.Number) { Clock = new(m.Clock), Lease = new(m.Lease) },
+            new ReadIndexRequest(new Epoch(m.Epoch), m.Run, m.Number),
         "r" when Peer.ReadIndexReply.Parser.Parse(body) is var m =>
-            new ReadIndexReply(new Epoch(m.Epoch), m.Run, m.Number, new Uid(m.Index))
-            {
-                Clock = new TimeSpan(m.Clock),
-                Lease = new TimeSpan(m.Lease),
-            },
-        "P" when Peer.Probe.Parser.Parse(body) is { Run: not 0 } m => new Confirm(m.Run, m.Request),
+            new ReadIndexReply(new Epoch(m.Epoch), m.Run, m.Number, new Uid(m.Index)),
+        "P" when Peer.Probe.Parser.Parse(body) is { Run: not 0 } m =>
+            new Confirm(m.Run, m.Request) { Epoch = new(m.Epoch), Clock = new(m.LeaseFrom), Lease = new(m.Lease) },
         "p" when Peer.ProbeReply.Parser.Parse(body) is { Run: not 0 } m =>
-            new ConfirmReply(new Epoch(m.Epoch), m.Run, m.Request),
+            new ConfirmReply(new Epoch(m.Epoch), m.Run, m.Request) { Clock = new(m.LeaseFrom), Lease = new(m.Lease) },
         "P" when Peer.Probe.Parser.Parse(body) is var m =>
             new Probe(new Epoch(m.Epoch), m.Number) { Clock = new TimeSpan(m.Clock) },
         "p" when Peer.ProbeReply.Parser.Parse(body) is var m => new ProbeReply(new Epoch(m.Epoch), m.Number)
@@ -148,6 +165,7 @@ internal static class PeerMapping
             Clock = new TimeSpan(m.Clock),
             Sync = new TimeSpan(m.Sync),
             Pause = new TimeSpan(m.Pause),
+            Uptime = new TimeSpan(m.Uptime),
         },
         "F" when Peer.Fetch.Parser.Parse(body) is var m =>
             new Fetch(new Epoch(m.Epoch), m.Id, new UidRange(new Uid(m.First), new Uid(m.Last))),
@@ -162,7 +180,18 @@ internal static class PeerMapping
             new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
-        "c" => ControlCodec.Decode(Peer.Control.Parser.Parse(body).Message.Memory),
+        "c" => FromProto(Peer.Control.Parser.Parse(body)),
         _ => throw new FormatException($"A peer message has the unknown kind '{manifest}'."),
     };
+
+    private static PeerMessage FromProto(Peer.Control m) => ControlCodec.Decode(m.Message.Memory) switch
+    {
+        RequestPromise request => request with { AwaitsLeases = m.KnowsLeases },
+        Promise promise when m.KnowsLeases => promise with { Leases = m.Leases.ConvertAll(FromProto, MaxLeases) },
+        var other => other,
+    };
+
+    private static Peer.NotedLease ToProto(NotedLease m) => new() { Holder = m.Holder.Name, Left = m.Left.Ticks };
+
+    private static NotedLease FromProto(Peer.NotedLease m) => new(new NodeId(m.Holder), new TimeSpan(m.Left));
 }

@@ -23,15 +23,11 @@ internal sealed record ElectionPurpose(
 /// </summary>
 internal sealed class Campaign(
     ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose,
-    NodeId[] nodes, CampaignFailures failures, QuorumDelay delay)
+    NodeId[] nodes, CampaignFailures failures, QuorumDelay delay, Func<NodeId, bool> isExpected)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
-
-    // A view that is known to have outlasted the read leases of those before it. Only such a view is handed over.
-    private readonly Epoch _openView =
-        context.Now >= leadership.Status?.OpensAt ? leadership.LedEpoch : purpose.Handover;
-
+    private readonly LeaseWait _leases = new(context, log, purpose.Handover);
     private readonly Dictionary<MemberId, Promise> _promises = [];
     private readonly HashSet<MemberId> _lostData = [];
     private readonly Dictionary<MemberId, Uid> _synchronized = [];
@@ -76,6 +72,11 @@ internal sealed class Campaign(
 
     /// <summary>Whether it waits for a majority to match the donor's log.</summary>
     public bool IsSynchronizing => _synchronize is not null && _view is null;
+
+    /// <summary>The read lease that alone holds up the view; null if none does.</summary>
+    public (NodeId Holder, TimeSpan End)? AwaitedLease { get; private set; }
+
+    public RequestPromise Request => new(Epoch, Purpose.Handover) { AwaitsLeases = true };
 
     /// <summary>Why the campaign cannot succeed; null while it can.</summary>
     public string? Failure { get; private set; }
@@ -126,7 +127,10 @@ internal sealed class Campaign(
     /// <summary>A replica has promised the epoch.</summary>
     public void OnPromise(MemberId from, Promise promise)
     {
+        _leases.Release(from);
+        if (IsSynchronizing) CreateView();
         if (Base is not null || !_promises.TryAdd(from, promise)) return;
+        _leases.Add(promise);
         _progressAt = context.Now;
         ChooseDonor();
     }
@@ -163,7 +167,7 @@ internal sealed class Campaign(
 
         // A node that the view removes receives it too.
         foreach (var node in context.Nodes.Union(nodes).Except(Responsive))
-            context.Send(node, _view is null ? new RequestPromise(Epoch, Purpose.Handover) : new InstallView(_view));
+            context.Send(node, _view is null ? Request : new InstallView(_view));
     }
 
     private void ChooseDonor()
@@ -237,19 +241,17 @@ internal sealed class Campaign(
             if (newest.IsInSync(member) && promise.Contiguous < committed) _lostData.Add(member);
     }
 
-    // A wanted member's promise may arrive a little later than those of the majority. After a handover, or if a
-    // member is being removed, the promise of each in-sync member saves waiting out its read lease (R8). After a
-    // failed synchronization, the members that can finish one may be those that promise last.
+    // A wanted member's promise may arrive a little later than those of the majority. After a failed synchronization,
+    // the members that can finish one may be those that promise last.
     private bool ExpectsMorePromises(View newest)
     {
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var isRetry = failures.Synchronizations > 0;
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
-        var expected = Purpose.Handover > Epoch.Zero ? newest.InSync.Union(Purpose.Wanted ?? [])
-            : Purpose is { Change: not null, Wanted: { } wanted } ? wanted.Union(newest.InSync)
-            : Purpose.Wanted
-                ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
-        return !expected.All(HasPromised) && WaitsForRest(_startedAt, wait);
+        var expected = Purpose.Wanted
+            ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
+        return expected.Any(node => !HasPromised(node) && (isRetry || isExpected(node)))
+            && WaitsForRest(_startedAt, wait);
     }
 
     // The wait begins when a majority has responded, and is longer if that was slow. Otherwise each view change of an
@@ -284,6 +286,7 @@ internal sealed class Campaign(
 
     private void CreateView()
     {
+        AwaitedLease = null;
         var (from, last) = (_synchronize!.Base, _synchronize.Target);
         var ready = _targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
         if (!IsMajority(ready.Length, Majority) || !ready.Contains(context.Self)) return;
@@ -291,6 +294,8 @@ internal sealed class Campaign(
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
         if (ready.Length < _targets.Length && WaitsForRest(_synchronizingSince, _options.ResendInterval)) return;
+        (AwaitedLease, _progressAt) = (_leases.Last(from, _members), context.Now);
+        if (AwaitedLease is not null) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));
         _view = new View
         {
@@ -302,23 +307,12 @@ internal sealed class Campaign(
             History = history,
             TrimmedAt = history[0].FirstUid > from.History.FirstOrDefault().FirstUid ? from.Epoch : from.TrimmedAt,
             Cluster = from.Cluster != Guid.Empty ? from.Cluster : _options.NewCluster,
-            Lease = LeaseTimeAfter(from),
+            Lease = _options.Lease + (context.HasBug(InjectedBugs.LeaseTimeStretched) ? context.Slack : default),
+            NotesLeases = true,
             FrameSize = Math.Max(from.FrameSize, _options.FrameSize),
             Roster = _roster,
         };
-        _progressAt = context.Now;
         SendRequests();
-    }
-
-    // R5: a shorter lease time needs an election for which a majority has waited out the longer one, or the promises
-    // of all that may hold a lease.
-    private TimeSpan LeaseTimeAfter(View previous)
-    {
-        var wanted = _options.Lease + (context.HasBug(InjectedBugs.LeaseTimeStretched) ? context.Slack : default);
-        var mayShorten = (!ContinuesTenure && Purpose.Handover == Epoch.Zero)
-            || (previous.Epoch == _openView && previous.Members.Where(previous.IsInSync).All(CanVote))
-            || context.HasBug(InjectedBugs.LongerLeaseCutShort);
-        return mayShorten ? wanted : Times.Max(wanted, log.LeaseTimeOf(previous));
     }
 
     // R7: up to this uid every member has the committed entries, so no epoch history is needed below it. Only the

@@ -10,7 +10,8 @@ namespace RecoverKV.Actors.Protocol;
 /// thread-safe.</summary>
 internal sealed class Election(
     ProtocolContext context, ServiceState service, ReplicaLog log, ElectionTimer timer, Diagnostics diagnostics,
-    Leadership leadership, Voter voter, QuorumDelay delay, ReadLease lease, ShortLeaseGrants grants, Rest rest)
+    Leadership leadership, Voter voter, QuorumDelay delay, ReadLease lease, LeaseNotes notes, Rest rest,
+    Disconnections disconnections)
 {
     private readonly ProtocolOptions _options = context.Options;
 
@@ -31,10 +32,14 @@ internal sealed class Election(
     {
         public HashSet<MemberId> Responded { get; } = [];
         public HashSet<MemberId> WouldPromise { get; } = [];
+        public (NodeId Holder, TimeSpan End)? AwaitedLease { get; set; }
     }
 
     /// <summary>Whether a campaign is in progress.</summary>
     public bool IsCampaigning => _campaign is not null;
+
+    /// <inheritdoc cref="Campaign.AwaitedLease"/>
+    public (NodeId Holder, TimeSpan End)? AwaitedLease => _campaign?.AwaitedLease ?? _canvass?.AwaitedLease;
 
     /// <summary>When this node's latest tenure began.</summary>
     public TimeSpan ElectedAt { get; private set; }
@@ -79,7 +84,35 @@ internal sealed class Election(
         _campaign?.Tick();
         ReviewCampaign();
         if (leadership.IsLeading || rest.CoversSilenceAt(context.Now) || !timer.IsDue) return;
-        if (log.HasView ? IsCandidate && !timer.IsBound : !voter.RefusesFirstView) Canvass(new ElectionPurpose());
+        if (log.HasView ? IsCandidate && !timer.HearsSequencer : !voter.RefusesFirstView) Canvass(new());
+    }
+
+    /// <summary>The connections to a node have ended. If it leads or campaigns, an election begins, unless that would
+    /// have to wait for a whole lease time anyway.</summary>
+    public void Disconnected(NodeId node)
+    {
+        if (!disconnections.TryAdd(node)) return;
+        leadership.Disconnected(node);
+        var isQuick = log.View.NotesLeases && (_options.ShortLease > TimeSpan.Zero || _options.ReadsByMajority);
+        if (node != log.Promised.Candidate || !isQuick || context.HasBug(InjectedBugs.DisconnectionIgnored)) return;
+        if (!timer.HasLostSequencer)
+            context.Log(LogEvents.SequencerDisconnected, $"{context.Self} is disconnected from its sequencer, {node}");
+        rest.End();
+        timer.SequencerLost(disconnections.IsGone);
+        voter.Reconsider();
+        Tick();
+    }
+
+    /// <summary>This node has promised the epoch to another candidate. Rivals both take a higher one at once, and the
+    /// better ranked takes the highest. Their views may rank them equally, so the names count too.</summary>
+    public void OnRival(NodeId node, Epoch epoch)
+    {
+        if (_campaign is not { Base: null } campaign || epoch != campaign.Epoch || campaign.Responsive.Contains(node)
+            || node == context.Self.Node || context.HasBug(InjectedBugs.RivalIgnored))
+            return;
+        var places = campaign.ContinuesTenure ? Nodes.Length : Nodes.Length - 1 - timer.Rank;
+        var lead = 2 * places + (string.CompareOrdinal(context.Self.Node.Name, node.Name) < 0 ? 1 : 0);
+        BeginCampaign(new Epoch(NextEpoch.Value + Math.Max(0, lead)), campaign.Purpose);
     }
 
     /// <summary>Asks all nodes whether they would promise a new epoch, unless an election is in progress or the node is
@@ -120,13 +153,11 @@ internal sealed class Election(
         leadership.Resign();
     }
 
-    /// <summary>This node's sequencer has resigned or failed. Its record of the read leases is gone, so this replica
-    /// waits a lease time before it may be a candidate again.</summary>
+    /// <summary>This node's sequencer has resigned or failed. The other members get the first turn.</summary>
     public void SequencerEnded()
     {
         StepDown();
-        if (context.HasBug(InjectedBugs.NoWaitAfterSequencerEnded)) timer.Start(context.Now - log.LeaseTime);
-        else timer.Reset();
+        timer.Reset();
     }
 
     /// <summary>R8: the sequencer asks this replica to take over.</summary>
@@ -145,6 +176,7 @@ internal sealed class Election(
     public void OnCanvassReply(MemberId from, CanvassReply message)
     {
         _highestSeen = Epoch.Max(_highestSeen, message.Promised);
+        if (message.Promised == message.Epoch) OnRival(from.Node, message.Epoch);
         if (_canvass is not { } canvass || message.Epoch != canvass.Epoch) return;
         if (message.Promised >= canvass.Epoch)
         {
@@ -155,9 +187,8 @@ internal sealed class Election(
         }
 
         canvass.Responded.Add(from);
-        if (!message.Would) return;
-        canvass.WouldPromise.Add(from);
-        if (!IsEnough(canvass.WouldPromise, canvass.Purpose)) return;
+        if (message.Would) canvass.WouldPromise.Add(from);
+        if (!IsEnough(canvass.WouldPromise, canvass.Purpose) || AwaitsLongLease(canvass)) return;
         _canvass = null;
         // This replica may have promised to another candidate meanwhile.
         if (canvass.Epoch > log.Promised.Epoch && !MustQueue(canvass.Purpose))
@@ -172,8 +203,7 @@ internal sealed class Election(
         {
             if (message.Promised == message.Epoch) diagnostics.NoteOtherHistory(from, message.Epoch);
             // A member has come back with a higher promise, and can only follow a view above it.
-            else if (message.Promised > message.Epoch && context.Now >= leadership.Status?.OpensAt)
-                Canvass(new ElectionPurpose([.. log.View.InSync]));
+            else if (message.Promised > message.Epoch) Canvass(new ElectionPurpose([.. log.View.InSync]));
         }
         // A sequencer that continues needs only a majority, and its canvass has found one.
         else if (_campaign is { ContinuesTenure: false } campaign && message.Epoch == campaign.Epoch
@@ -236,16 +266,32 @@ internal sealed class Election(
             || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && leadership.HasSequencer);
     }
 
+    // R8: no member answers reads during a campaign. A sequencer therefore lets most of a long read lease run out
+    // first, if it is dropping the holder and cannot expect its promise.
+    private bool AwaitsLongLease(Canvassing canvass)
+    {
+        if (!leadership.IsLeading || canvass.Purpose.Wanted is not { } wanted) return false;
+        NodeId[] absent = [.. log.View.InSync.Except(wanted).Except(canvass.WouldPromise.Select(voter => voter.Node))];
+        var (holder, left) = notes.Running.Where(l => absent.Contains(l.Holder)).DefaultIfEmpty().MaxBy(l => l.Left);
+        if (left <= _options.ResendInterval) return false;
+        notes.Withhold(absent);
+        canvass.AwaitedLease = (holder, context.Now + left);
+        return true;
+    }
+
+    // Whether its promise is worth a short wait.
+    private bool IsExpected(NodeId node) =>
+        !disconnections.IsGone(node) && (!timer.HasLostSequencer || log.View.InSync.Contains(node));
+
     private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
     {
-        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures, delay);
+        _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures, delay, IsExpected);
         _options.Campaigns?.Begin(context.Now, _options.Run);
-        var request = new RequestPromise(epoch, purpose.Handover);
+        var request = _campaign.Request;
         // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
         voter.OnRequestPromise(context.Self, log.Cluster, request);
         leadership.Suspend();
-        if (log.Promised.Epoch != epoch) Abandon(campaign, "it cannot promise the epoch to itself yet");
-        else foreach (var node in Nodes.Where(node => node != context.Self.Node)) context.Send(node, request);
+        foreach (var node in Nodes.Where(node => node != context.Self.Node)) context.Send(node, request);
     }
 
     private void ReviewCampaign()
@@ -257,20 +303,8 @@ internal sealed class Election(
             (_campaign, _failures) = (null, default);
             _options.Campaigns?.End(_options.Run);
             if (!campaign.ContinuesTenure) ElectedAt = context.Now;
-            leadership.Lead(campaign, ForeignLeasesEndAt(campaign));
+            leadership.Lead(campaign);
         }
-    }
-
-    // R8: after a handover only the previous sequencer knows which read leases it granted, so they are waited out
-    // unless every holder has promised. An ordinary election follows a lease time of silence and need not wait.
-    // R15: without a majority of the previous members, it is the candidate's own silence since a heartbeat of the joint
-    // view that outlasts their leases.
-    private TimeSpan ForeignLeasesEndAt(Campaign campaign)
-    {
-        var previous = campaign.Base!;
-        var mustWait = !campaign.ContinuesTenure && campaign.Purpose.Handover > Epoch.Zero
-            && !previous.Members.Where(previous.IsInSync).All(campaign.Promises.ContainsKey);
-        return mustWait ? context.Now + log.LeaseTimeOf(previous) : grants.EndWithout(campaign.Promises.Keys);
     }
 
     private void Abandon(Campaign campaign, string reason)

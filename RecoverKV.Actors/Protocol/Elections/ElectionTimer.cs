@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol.Elections;
 
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>R1: for how long this replica is bound to its sequencer, and when it becomes a candidate. Not
+/// <summary>R1: for how long this replica stays with its sequencer, and when it becomes a candidate. Not
 /// thread-safe.</summary>
 internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, QuorumDelay delay)
 {
@@ -19,8 +19,19 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     /// have.</summary>
     public TimeSpan LastHeartbeat { get; private set; }
 
-    /// <summary>Whether read leases may still run that this replica helped to grant.</summary>
-    public bool IsBound => context.Now - LastHeartbeat < log.LeaseTime;
+    /// <summary>Whether the sequencer's connections have ended since then.</summary>
+    public bool HasLostSequencer { get; private set; }
+
+    /// <summary>Whether it supports no other candidate. That serves stability, and not safety.</summary>
+    public bool HearsSequencer => !HasLostSequencer && context.Now - LastHeartbeat < log.LeaseTime;
+
+    /// <summary>When it last lost its sequencer, promised an epoch or accepted a view.</summary>
+    public TimeSpan ChangedAt { get; set; } = Times.Never;
+
+    /// <summary>How many members go first: those between the sequencer and this one in the list.</summary>
+    public int Rank => RankOf(context.Self.Node);
+
+    private NodeId[] Members => log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(m => m.Node)];
 
     /// <summary>Whether it is this replica's turn to canvass. Pauses that ended a lease time ago do not excuse the
     /// silence of a sequencer.</summary>
@@ -49,29 +60,35 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     /// <param name="silentSince">Since when no earlier process has acknowledged anything.</param>
     public void Start(TimeSpan silentSince)
     {
-        LastHeartbeat = context.HasBug(InjectedBugs.SilentBeforeStart) ? context.Now - log.LeaseTime : silentSince;
+        LastHeartbeat = silentSince;
         Reset();
         // The other members have been waiting meanwhile.
         if (log.HasView) _dueAt -= Times.Min(context.Now - LastHeartbeat, log.LeaseTime);
     }
 
-    /// <summary>This replica is bound for another lease time.</summary>
-    public void HeartbeatAcknowledged() => LastHeartbeat = context.Now;
+    /// <summary>This replica stays with its sequencer for another lease time.</summary>
+    public void HeartbeatAcknowledged() => (LastHeartbeat, HasLostSequencer) = (context.Now, false);
+
+    /// <summary>The first in-sync member that is left is due at once, and the others in turn.</summary>
+    public void SequencerLost(Func<NodeId, bool> isGone)
+    {
+        var turn = log.View.InSync.Count(node => !isGone(node) && (!log.IsInSync || RankOf(node) < Rank));
+        (_dueAt, _roundTrips) = (context.Now + turn * _options.ElectionRankDelay, turn);
+        (HasLostSequencer, ChangedAt, _candidateHeardAt) = (true, context.Now, Times.Never);
+    }
 
     /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that
     /// candidates rarely collide. Members outside the in-sync set go last, because they may have to catch up.</summary>
     public void Reset(TimeSpan sooner = default)
     {
-        var nodes = log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(member => member.Node)];
-        var distance = Array.IndexOf(nodes, context.Self.Node) - Array.IndexOf(nodes, log.View.Sequencer) - 1;
-        var rank = (distance + 2 * nodes.Length) % nodes.Length;
         // Before the first view, only a campaign in progress is worth waiting for.
         var wait = log.HasView ? log.LeaseTime
             : log.Promised.Epoch > Epoch.Zero ? _options.CampaignTimeout
             : TimeSpan.Zero;
         RetryWithin(_options.ElectionJitter);
-        _dueAt += wait - sooner + rank * _options.ElectionRankDelay;
-        if (log.HasView && !log.IsInSync) _dueAt += nodes.Length * _options.ElectionRankDelay + _options.ResendInterval;
+        _dueAt += wait - sooner + Rank * _options.ElectionRankDelay;
+        if (log.HasView && !log.IsInSync)
+            _dueAt += Members.Length * _options.ElectionRankDelay + _options.ResendInterval;
     }
 
     /// <summary>Becomes due after a random part of this time, and so many lease times and round trips.</summary>
@@ -80,5 +97,12 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
         var share = _random.NextUnit();
         _dueAt = context.Now + pauses * log.LeaseTime + TimeSpan.FromTicks((long)(share * time.Ticks));
         (_roundTrips, _followsSequencer) = (1 + pauses + share * context.Nodes.Length, false);
+    }
+
+    private int RankOf(NodeId node)
+    {
+        var nodes = Members;
+        var distance = Array.IndexOf(nodes, node) - Array.IndexOf(nodes, log.View.Sequencer) - 1;
+        return (distance + 2 * nodes.Length) % nodes.Length;
     }
 }

@@ -77,7 +77,8 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     {
         if (ping.Clock == TimeSpan.Zero) return;
         var sync = journal.SyncTimeAt(context.Now, recent: context.Options.Lease);
-        context.Send(from, new ProbeReply(Epoch.Zero, 0) { Clock = ping.Clock, Sync = sync, Pause = OwnPause });
+        var reply = new ProbeReply(Epoch.Zero, 0) { Clock = ping.Clock, Sync = sync, Pause = OwnPause };
+        context.Send(from, reply with { Uptime = context.Now - context.StartedAt });
     }
 
     /// <summary>Keeps the reply to the latest ping. That to a survey has no clock.</summary>

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
@@ -8,8 +9,10 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class Voter(
     ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
     ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
-    Synchronization synchronization, GapRepair gaps, Rest rest)
+    Synchronization synchronization, GapRepair gaps, Rest rest, LeaseNotes notes)
 {
+    private (MemberId From, Guid Cluster, Canvass Message)? _refused;
+
     /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11) or joins a
     /// cluster (R15).</summary>
     public bool RefusesFirstView =>
@@ -28,8 +31,16 @@ internal sealed class Voter(
         if (log.View is { Roster: { } roster } view && message.View <= view.Epoch)
             isEligible &= message.View >= roster.BasedOn && view.HasMember(from);
         var would = isEligible && service.DiskTrouble is null && !IsEngaged(from, message)
-            && MayPromise(from, cluster, message.Epoch, message.Handover);
+            && MayPromise(cluster, message.Epoch) && (IsAuthorized(from, message.Handover) || !HasSequencer());
+        _refused = would ? null : (from, cluster, message);
         context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));
+    }
+
+    /// <summary>Answers the last canvass again, whose sender may have lost the sequencer a moment earlier.</summary>
+    public void Reconsider()
+    {
+        if (_refused is var (from, cluster, message) && message.Epoch > log.Promised.Epoch)
+            OnCanvass(from, cluster, message);
     }
 
     /// <summary>Promises the epoch if R1 allows it, and responds once the promise is on disk.</summary>
@@ -41,17 +52,23 @@ internal sealed class Voter(
         var epoch = message.Epoch;
         if (epoch != log.Promised.Epoch)
         {
-            if (!MayPromise(from, cluster, epoch, message.Handover)) return;
+            if (!MayPromise(cluster, epoch) || (!message.AwaitsLeases && MustProtectLeases(from, message))) return;
             LeaveEpoch(isForSelf: from == context.Self);
             log.Promise(epoch, from.Node);
             timer.CandidateHeard();
         }
-        else if (log.Promised.Candidate != from.Node || log.IsViewCurrent) return;
+        else if (log.IsViewCurrent) return;
+        else if (log.Promised.Candidate != from.Node)
+        {
+            context.Send(from.Node, new CanvassReply(epoch, false, epoch));
+            return;
+        }
 
         journal.WhenDurable(() =>
         {
-            if (log.Promised.Epoch == epoch && !log.IsViewCurrent)
-                context.Send(from.Node, new Promise(epoch, log.View, log.Acknowledgeable, log.Committed));
+            if (log.Promised.Epoch != epoch || log.IsViewCurrent) return;
+            var promise = new Promise(epoch, log.View, log.Acknowledgeable, log.Committed) { Leases = notes.Running };
+            context.Send(from.Node, promise);
         });
     }
 
@@ -121,19 +138,23 @@ internal sealed class Voter(
         return timer.HasLiveCandidateAt(context.Now) || rest.CoversSilenceAt(context.Now);
     }
 
-    // An epoch is promised once, and not while a read lease may run that this replica helped to grant. The sequencer
-    // knows which leases it granted and waits for them itself, so it, or its chosen successor, may be promised at once.
-    private bool MayPromise(MemberId candidate, Guid cluster, Epoch epoch, Epoch handover)
-    {
-        if (epoch <= log.Promised.Epoch) return false;
-        // R12: a replica that lost its data knows its cluster, and does not create a new one with nodes that do not.
-        if (!log.HasView) return log.Cluster == Guid.Empty || cluster == log.Cluster;
-        var isSequencer = candidate == context.Self
+    // R12: a replica that lost its data knows its cluster, and does not create a new one with nodes that do not.
+    private bool MayPromise(Guid cluster, Epoch epoch) =>
+        epoch > log.Promised.Epoch && (log.HasView || log.Cluster == Guid.Empty || cluster == log.Cluster);
+
+    private bool HasSequencer() => log.HasView
+        && (leadership.IsLeading || (timer.HearsSequencer && !context.HasBug(InjectedBugs.HeardSequencerDeposed)));
+
+    // Whether the candidate is the sequencer, or its chosen successor.
+    private bool IsAuthorized(MemberId candidate, Epoch handover) => handover == log.View.Epoch
+        || (candidate == context.Self
             ? leadership.HasSequencer
-            : candidate.Node == log.View.Sequencer && log.View.HasMember(candidate);
-        if (isSequencer || handover == log.View.Epoch) return true;
-        return !leadership.IsLeading && (!timer.IsBound || context.HasBug(InjectedBugs.PromiseUnderLease));
-    }
+            : candidate.Node == log.View.Sequencer && log.View.HasMember(candidate));
+
+    // A candidate of 0.5.0 waits for read leases only if it is authorized. Any other has to ask again.
+    private bool MustProtectLeases(MemberId candidate, RequestPromise request) =>
+        !IsAuthorized(candidate, request.Handover) && !context.HasBug(InjectedBugs.PromiseUnderLease)
+        && (HasSequencer() || notes.Running.Length > 0);
 
     // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.
     private bool MayAccept(View view)
@@ -154,6 +175,7 @@ internal sealed class Voter(
         LeaveEpoch(isForSelf: view.Sequencer == context.Self.Node);
         gaps.ForgetFetches();
         log.Accept(view);
+        notes.BeginView();
         applier.ApplyCommitted();
         log.ExpectDurable();
         timer.HeartbeatAcknowledged();
@@ -166,6 +188,7 @@ internal sealed class Voter(
     private void LeaveEpoch(bool isForSelf)
     {
         if (!isForSelf) control.StepDown();
+        timer.ChangedAt = context.Now;
         reads.EndLease();
         synchronization.End();
     }

@@ -11,9 +11,14 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     public void Receive(Header header, PeerMessage message)
     {
         if (!parts.Identity.Accepts(header, message)) return;
+        parts.Disconnections.Heard(header.From.Node, message);
+        // The last heartbeat of a dead sequencer must not call off the election.
+        if (message is Heartbeat && parts.ElectionTimer.HasLostSequencer
+            && parts.Disconnections.IsGone(header.From.Node))
+            return;
         if (!_log.HasGap) parts.Isolation.Reached();
-        if (message is Append or Forward or ReadIndexRequest or Confirm) parts.Rest.Called();
-        else if (message is not (Heartbeat or HeartbeatAck)) parts.Rest.Wake();
+        if (message is Append or Forward or ReadIndexRequest or Confirm { Number: > 0 }) parts.Rest.Called();
+        else if (message is not (Heartbeat or HeartbeatAck or Confirm or ConfirmReply)) parts.Rest.Wake();
         if (PromiseIn(message) > _log.View.Epoch && !context.HasBug(InjectedBugs.HigherEpochIgnored))
             parts.Lease.Doubt();
         if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
@@ -50,7 +55,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
 
                 parts.Follower.OnOwn(replicate.Message);
                 if (replicate.Message is Heartbeat heartbeat) AfterHeartbeat(heartbeat);
-                parts.Grants.ServeWaiting();
+                parts.Indexes.ServeWaiting();
                 break;
             case SequencerOutput.Status status:
                 parts.Upkeep.OnStatus(status, isFirst: _leadership.Status is null);
@@ -86,7 +91,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
             case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
             case Refuse m: parts.Election.OnRefuse(from, m); return;
-            case Confirm m: context.Send(from.Node, new ConfirmReply(_log.Promised.Epoch, m.Run, m.Number)); return;
+            case Confirm m: parts.Notes.OnConfirm(from, m); return;
             case ConfirmReply m:
                 parts.ReadIndex.OnReply(from, m);
                 parts.Reads.OnReadIndex();
@@ -101,7 +106,6 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
             case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
             case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;
-            case Leaving m: parts.Grants.OnLeaving(from, m.Run); break;
         }
 
         if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))
@@ -121,14 +125,20 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 parts.Follower.OnHeartbeat(m);
                 AfterHeartbeat(m);
                 break;
-            case ReadIndexRequest m: parts.Grants.OnRequest(from, m); break;
+            case ReadIndexRequest m: parts.Indexes.OnRequest(from, m); break;
             case ReadIndexReply m:
                 parts.ReadIndex.OnReply(m);
                 parts.Reads.OnReadIndex();
                 break;
-            case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;
+            case RequestPromise m:
+                parts.Voter.OnRequestPromise(from, cluster, m);
+                parts.Election.OnRival(from.Node, m.Epoch);
+                break;
             case Synchronize m: parts.Voter.OnSynchronize(from, m); break;
-            case InstallView m: parts.Voter.OnInstallView(from, m.View); break;
+            case InstallView m:
+                parts.Voter.OnInstallView(from, m.View);
+                if (parts.Service.IsLeaving) parts.Journal.WhenDurable(parts.Departure.Tick);
+                break;
             case ViewWanted m: parts.Voter.OnViewWanted(from, m); break;
             case Promise or Synchronized or AcceptedView: parts.Election.OnCampaignResponse(from, message); break;
             case Handover m: parts.Election.OnHandover(from, m); break;

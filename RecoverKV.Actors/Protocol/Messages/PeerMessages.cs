@@ -25,7 +25,7 @@ public sealed record Unreadable() : PeerMessage(Epoch.Zero);
 /// <param name="View">The epoch of the accepted view of the one that asks; zero before the first.</param>
 public sealed record Canvass(Epoch Epoch, Epoch Handover, Epoch View) : PeerMessage(Epoch);
 
-/// <summary>The answer to a <see cref="Canvass"/>.</summary>
+/// <summary>The answer to a <see cref="Canvass"/>, or to a request for an epoch that a rival has.</summary>
 /// <param name="Epoch">The epoch asked for.</param>
 /// <param name="Would">Whether a promise would be granted now.</param>
 /// <param name="Promised">The highest epoch that the answering replica has promised.</param>
@@ -35,14 +35,25 @@ public sealed record CanvassReply(Epoch Epoch, bool Would, Epoch Promised) : Pee
 /// <param name="Epoch">The epoch of the new view.</param>
 /// <param name="Handover">The epoch of the view whose sequencer handed over to the candidate, who then stands in for
 /// it; zero otherwise.</param>
-public sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch);
+public sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch)
+{
+    /// <summary>Whether the candidate reads <see cref="Promise.Leases"/>, which 0.5.0 does not.</summary>
+    internal bool AwaitsLeases { get; init; }
+}
 
 /// <summary>R1: the promise is on disk.</summary>
 /// <param name="Epoch">The epoch promised.</param>
 /// <param name="View">The accepted view of the promiser.</param>
 /// <param name="Contiguous">It has every uid up to this one on disk, as part of that view's log.</param>
 /// <param name="Committed">The highest committed uid that it knows of.</param>
-public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch);
+public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch)
+{
+    /// <summary>R5: the read leases that may still run; null from a node of 0.5.0.</summary>
+    internal NotedLease[]? Leases { get; init; }
+}
+
+/// <summary>R5: a read lease of this node, or of any if that is <see cref="NodeId.None"/>.</summary>
+internal readonly record struct NotedLease(NodeId Holder, TimeSpan Left);
 
 /// <summary>A message of <paramref name="Epoch"/> met a replica that has promised a higher one.</summary>
 public sealed record Refuse(Epoch Epoch, Epoch Promised) : PeerMessage(Epoch);
@@ -96,12 +107,12 @@ public sealed record Appended(Epoch Epoch, Uid Contiguous, Uid Highest) : PeerMe
 /// <summary>R4: the committed uid, sent when no batch carries it soon.</summary>
 public sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 
-/// <summary>R5: the sequencer's sign of life, and leases.</summary>
+/// <summary>R5: the sequencer's sign of life.</summary>
 /// <param name="Epoch">The epoch of the view.</param>
 /// <param name="Round">Number of the heartbeat round.</param>
 /// <param name="Committed">The committed uid.</param>
 /// <param name="LeaseRun">The run of the receiver that sent the clock reading, 0 if none is echoed.</param>
-/// <param name="LeaseFrom">The receiver's own clock reading from which its lease counts.</param>
+/// <param name="LeaseFrom">The receiver's own clock reading that is echoed.</param>
 /// <param name="Agreed">The data that most have, if somebody's differs.</param>
 /// <param name="Slice">Of which part of the data the digest is to be told, too; null: of none.</param>
 public sealed record Heartbeat(
@@ -119,8 +130,11 @@ public sealed record Heartbeat(
     /// <summary>R8: why the receiver is kept out of the in-sync set, for its status.</summary>
     internal Exclusion Exclusion { get; init; }
 
-    /// <summary>R5: whether the sequencer's node grants short leases.</summary>
+    /// <summary>R5: asks a node of 0.5.0 to take no read lease from the echo.</summary>
     internal bool OffersShortLease { get; init; }
+
+    /// <summary>R5: whether one takes a read lease from this round all the same.</summary>
+    internal bool Binds { get; init; }
 
     /// <summary>R18: the time until the next heartbeat if the view rests; otherwise zero.</summary>
     internal TimeSpan Rest { get; init; }
@@ -139,8 +153,7 @@ internal enum Exclusion
     Flapping = 2,
 }
 
-/// <summary>R5: the acknowledgement of a heartbeat; with it the sender promises no other epoch for a lease
-/// time.</summary>
+/// <summary>R5: the acknowledgement of a heartbeat.</summary>
 /// <param name="Epoch">The epoch of the view.</param>
 /// <param name="Round">The round acknowledged.</param>
 /// <param name="Run">A random number of this run of the process: clocks of different runs must not be mixed.</param>
@@ -161,7 +174,7 @@ public sealed record HeartbeatAck(
     /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
     internal TimeSpan LeadCost { get; init; }
 
-    /// <summary>R5: whether this run of the sender reads by itself only under a short lease in this view.</summary>
+    /// <summary>R5: false if the sender takes read leases from echoes, as a node of 0.5.0 may.</summary>
     internal bool UsesShortLease { get; init; }
 
     /// <summary>R18: whether the sender has nothing to do.</summary>
@@ -172,30 +185,31 @@ public sealed record HeartbeatAck(
 /// <param name="Epoch">The epoch of the sender's view.</param>
 /// <param name="Run">The sender's process run, so that a later one does not take the reply for its own.</param>
 /// <param name="Number">Counts the requests of that run.</param>
-internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch)
+internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch);
+
+/// <summary>R5: nothing above <paramref name="Index"/> was committed when the request arrived.</summary>
+internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch);
+
+/// <summary>R5: which epoch have you promised? With the number 0, it only renews a read lease. It travels as a ping
+/// that a node of 0.4.0 does not answer.</summary>
+internal sealed record Confirm(long Run, long Number) : PeerMessage(Epoch.Zero)
 {
     /// <summary>The sender's clock, from which a lease counts.</summary>
     public TimeSpan Clock { get; init; }
 
-    /// <summary>The short lease that it asks for; zero for none.</summary>
+    /// <summary>The read lease that it asks for, in the view of this epoch; zero for none.</summary>
     public TimeSpan Lease { get; init; }
 }
 
-/// <summary>R5: nothing above <paramref name="Index"/> was committed when the request arrived.</summary>
-internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch)
+/// <summary>R5: the sender had promised nothing above <paramref name="Epoch"/> when the request arrived.</summary>
+internal sealed record ConfirmReply(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch)
 {
     /// <summary>The clock of the request.</summary>
     public TimeSpan Clock { get; init; }
 
-    /// <summary>The short lease that is granted; zero for none.</summary>
+    /// <summary>The read lease that the sender has noted; zero for none.</summary>
     public TimeSpan Lease { get; init; }
 }
-
-/// <summary>R5: which epoch have you promised? It travels as a ping that a node of 0.4.0 does not answer.</summary>
-internal sealed record Confirm(long Run, long Number) : PeerMessage(Epoch.Zero);
-
-/// <summary>R5: the sender had promised nothing above <paramref name="Epoch"/> when the request arrived.</summary>
-internal sealed record ConfirmReply(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch);
 
 /// <summary>R8: stands for a write in a <see cref="LeadSurvey"/>. With the number 0 it is a ping (R1), which is
 /// answered at once, and whose epoch is that of the sender's campaign, or zero.</summary>
@@ -216,6 +230,9 @@ internal sealed record ProbeReply(Epoch Epoch, long Number) : PeerMessage(Epoch)
 
     /// <summary>How long its recurring pauses are.</summary>
     public TimeSpan Pause { get; init; }
+
+    /// <summary>For how long it has been running.</summary>
+    public TimeSpan Uptime { get; init; }
 }
 
 /// <summary>R17: <see cref="ForwardedWrites"/>, or a <see cref="Forwarded"/> request about leases. Refusals are

@@ -51,12 +51,10 @@ internal sealed class HoldUps(ProtocolContext context)
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
         if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
-        if (member.IsDisconnected && member.UsesShortLease && member.Contiguous < view.Batches.Last) return true;
+        if (member.IsDisconnected && member.Contiguous < view.Batches.Last) return true;
         if (member.BehindSince is not { } since) return false;
         var limit = Times.Max(view.SilenceLimit, _options.ToleratedDelay);
         if (context.Now - since > limit + 3 * _majorityStep + TransitTime(view)) return true;
-        // Writes would have to wait for a long lease anyway.
-        if (!member.UsesShortLease) return false;
         // Each mistake after the first doubles the time.
         var mistakes = Math.Clamp(Math.Ceiling((_mistakesEndAt - context.Now) / MistakeTime), 1, 8);
         return IsAbsent(view, member, Times.Max(_options.DropAfter * Math.Pow(2, mistakes - 1), 2 * _majorityStep));
@@ -100,7 +98,7 @@ internal sealed class HoldUps(ProtocolContext context)
         TimeSpan.FromMilliseconds(view.Batches.BytesInFlight / LinkRate);
 
     private bool IsAbsent(LedView view, FollowerProgress member, TimeSpan limit) =>
-        member.BehindSince is { } since && member.Round < view.Grants.CompletedRound
+        member.BehindSince is { } since && member.Round < view.Rounds.CompletedRound
         && context.Now - Times.Max(since, member.HeardAt) >= limit + TransitTime(view)
         && _records.TryGetValue(member.Member.Node, out var record)
         && (record.Progress.Steps >= WarmUpSteps || context.Now - record.Since > Recent);

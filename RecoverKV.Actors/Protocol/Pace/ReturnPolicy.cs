@@ -74,20 +74,24 @@ internal sealed class ReturnPolicy(ProtocolContext context, PaceMonitor pace)
         foreach (var follower in previous?.Followers.InSync ?? [])
         {
             var node = follower.Member.Node;
-            if (!follower.HasLeft && !view.InSync.Contains(node) && view.HasMember(node)) NoteDropped(follower);
+            if (!view.InSync.Contains(node) && view.HasMember(node)) NoteDropped(follower);
         }
     }
 
     private void NoteDropped(FollowerProgress follower)
     {
         var node = follower.Member.Node;
-        var (record, isSlow) = (Strike(node), pace.IsSlow(node));
-        if (isSlow || Strikes(record) >= StrikesOnProbation) record.RunOnProbation = follower.Run;
-        if (!isSlow) return;
+        var isSlow = !follower.HasLeft && pace.IsSlow(node);
+        var reason = follower.HasLeft ? "it is shutting down"
+            : isSlow ? $"writes wait {pace.DelayOf(node)?.TotalMilliseconds:0} ms for it on average; it returns when "
+                + "it keeps pace"
+            : follower.Fault ?? "it was too late for the view change";
         context.Log(
-            LogEvents.SlowFollowerDropped,
-            $"{context.Self} is dropping {node} from the in-sync set because writes wait "
-            + $"{pace.DelayOf(node)?.TotalMilliseconds:0} ms for it on average; it returns when it keeps pace");
+            isSlow ? LogEvents.SlowFollowerDropped : LogEvents.FollowerDropped,
+            $"{context.Self} is dropping {node} from the in-sync set because {reason}");
+        if (follower.HasLeft) return;
+        var record = Strike(node);
+        if (isSlow || Strikes(record) >= StrikesOnProbation) record.RunOnProbation = follower.Run;
     }
 
     private Record Strike(NodeId node)

@@ -14,10 +14,12 @@ internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
     /// <summary>The latest request that a majority has confirmed.</summary>
     public long Confirmed { get; private set; }
 
-    public void Request(long number)
+    public void Request(long number, TimeSpan lease)
     {
-        _open.Enqueue((number, context.Now));
+        if (number > 0) _open.Enqueue((number, context.Now));
         var request = new Confirm(context.Options.Run, number);
+        if (lease > TimeSpan.Zero)
+            request = request with { Epoch = log.View.Epoch, Clock = context.Now, Lease = lease };
         foreach (var member in log.View.Members)
             if (member.Node != context.Self.Node) context.Send(member.Node, request);
         Count(context.Self, number);

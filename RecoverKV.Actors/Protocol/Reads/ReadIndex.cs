@@ -14,15 +14,11 @@ internal readonly record struct ReadPoint(Uid Uid, long Request = 0, Epoch InSyn
 
 /// <summary>
 /// R5: linearizable reads without a read lease. Writes may be committed without such a replica. An in-sync one rules
-/// that out by <see cref="Confirmations"/>. Any other asks the sequencer's node up to which uid they may have been, and
-/// so does a follower that can expect a short lease. One request serves all reads that arrived before it was sent. Not
-/// thread-safe.
+/// that out by <see cref="Confirmations"/>, which also bring it a lease. Any other asks the sequencer's node up to
+/// which uid they may have been. One request serves all reads that arrived before it was sent. Not thread-safe.
 /// </summary>
 internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLease lease)
 {
-    // A lease is renewed at half its time, which leaves two round trips for that.
-    private const int RoundTripsPerLease = 4;
-
     // The shortest time between two requests while one is in flight.
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(5);
 
@@ -34,21 +30,20 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     private long _needed;
     private TimeSpan _sentAt = Times.Never;
     private (long Request, Uid Index, Epoch Epoch) _reply;
-    private TimeSpan _wanted = context.Options.ShortLease;
-
-    private bool AsksMajority => log.IsInSync && !lease.ExpectsGrant;
+    private bool _wantsLease;
 
     /// <summary>What a read that arrives now waits for, on a replica that serves.</summary>
     /// <param name="inSync">The uid that it waits for on an in-sync replica.</param>
-    public ReadPoint PointFor(Uid inSync)
-    {
-        if (lease.IsValid)
-        {
-            if (lease.ExpectsGrant && lease.Left < _wanted / 2 && context.Now - _sentAt > _wanted / 4) Request();
-            return new ReadPoint(inSync);
-        }
+    public ReadPoint PointFor(Uid inSync) => TryUseLease()
+        ? new ReadPoint(inSync)
+        : Resolve(new ReadPoint(inSync, NextRequest(), log.IsInSync ? log.View.Epoch : Epoch.Zero));
 
-        return Resolve(new ReadPoint(inSync, NextRequest(), log.IsInSync ? log.View.Epoch : Epoch.Zero));
+    /// <summary>Whether a read may rest on the lease, which it renews. If not, the next request asks for one.</summary>
+    public bool TryUseLease()
+    {
+        _wantsLease = !lease.IsValid;
+        if (!_wantsLease) RenewLease();
+        return !_wantsLease;
     }
 
     /// <summary>Runs the action, after those before it: with true once it is confirmed that no later view is active
@@ -90,16 +85,13 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     {
         if (reply.Run != context.Options.Run || reply.Number <= _reply.Request || reply.Number > _sent) return;
         _reply = (reply.Number, context.HasBug(InjectedBugs.ReadIndexNotAwaited) ? Uid.Zero : reply.Index, reply.Epoch);
-        if (reply.Lease == TimeSpan.Zero || reply.Epoch != log.View.Epoch) return;
-        lease.TakeGrant(reply.Clock, reply.Lease);
-        var needed = Times.Min(RoundTripsPerLease * (context.Now - reply.Clock), log.LeaseTime);
-        _wanted = Times.Max(context.Options.ShortLease, needed);
     }
 
     /// <summary>Takes a member's reply.</summary>
     public void OnReply(MemberId from, ConfirmReply reply)
     {
         if (!lease.IsAlive) return;
+        lease.OnReply(from, reply);
         _confirmations.OnReply(from, reply);
         TakeConfirmation();
     }
@@ -110,12 +102,18 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
         if (!lease.IsAlive || heartbeat.LeaseRun != context.Options.Run) return;
         _confirmations.OnEcho(heartbeat.LeaseFrom);
         TakeConfirmation();
+        if (context.Options.ShortLease == TimeSpan.Zero && heartbeat.Rest == TimeSpan.Zero) RenewLease();
+    }
+
+    private void RenewLease()
+    {
+        if (lease.IsRenewalDue) _confirmations.Request(0, lease.Ask());
     }
 
     // The request that covers what has arrived so far.
     private long NextRequest()
     {
-        var bug = AsksMajority ? InjectedBugs.EarlierConfirmationUsed : InjectedBugs.EarlierReadIndexUsed;
+        var bug = log.IsInSync ? InjectedBugs.EarlierConfirmationUsed : InjectedBugs.EarlierReadIndexUsed;
         _needed = context.HasBug(bug) && _sent > _reply.Request ? _sent : _sent + 1;
         Send();
         return _needed;
@@ -130,15 +128,9 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     private void Request()
     {
         _sentAt = context.Now;
-        if (AsksMajority)
-        {
-            _confirmations.Request(++_sent);
-            TakeConfirmation();
-            return;
-        }
-
-        var request = new ReadIndexRequest(log.View.Epoch, context.Options.Run, ++_sent);
-        if (log.IsInSync) request = request with { Clock = context.Now, Lease = _wanted };
-        context.Send(log.View.Sequencer, request);
+        if (log.IsInSync) _confirmations.Request(++_sent, _wantsLease ? lease.Ask() : TimeSpan.Zero);
+        else context.Send(log.View.Sequencer, new ReadIndexRequest(log.View.Epoch, context.Options.Run, ++_sent));
+        _wantsLease = false;
+        TakeConfirmation();
     }
 }

@@ -3,9 +3,9 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>R5: this replica's read lease. The sequencer echoes readings of the replica's own clock. From them the
-/// replica knows that it is in service, and how old its state is at most. The echo is also its read lease, unless it
-/// is a follower that asks for short ones. Not thread-safe.</summary>
+/// <summary>R5: whether this replica may answer reads. A majority grants its read lease. The sequencer echoes readings
+/// of its clock, from which it knows that it is in service, and how old its state is at most. Not
+/// thread-safe.</summary>
 internal sealed class ReadLease(
     ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine, Rest rest)
 {
@@ -15,7 +15,14 @@ internal sealed class ReadLease(
     // Outside the in-sync set, a replica serves while its state is at most this many lease times old.
     private const int MaxAge = 2;
 
-    private TimeSpan? _until;
+    // A lease is renewed at half its time, which leaves two round trips for that.
+    private const int RoundTripsPerLease = 4;
+
+    // The end of each member's latest grant.
+    private readonly Dictionary<NodeId, TimeSpan> _grants = [];
+    private TimeSpan _until = Times.Never;
+    private TimeSpan _askedAt = Times.Never;
+    private TimeSpan _roundTrip;
     private TimeSpan? _echoedUntil;
 
     // Readings up to this one give no lease.
@@ -42,19 +49,18 @@ internal sealed class ReadLease(
     /// <inheritdoc cref="IsAliveAt"/>
     public bool IsAlive => IsAliveAt(context.Now);
 
-    /// <summary>Whether echoes take so long that they hardly give a lease.</summary>
+    /// <summary>Whether echoes take so long that they hardly keep it in service.</summary>
     public bool IsEchoLate => HeardView == log.View.Epoch && context.Now - _echoed > 0.6 * log.LeaseTime;
 
-    /// <summary>Whether the sequencer's node is likely to grant this follower a short lease.</summary>
-    public bool ExpectsGrant => IsShort && UsesLeases && context.Now < _echoedUntil;
+    /// <summary>Whether half of the lease is over, and no recent request may renew it.</summary>
+    public bool IsRenewalDue => Times.Min(Wanted, log.LeaseTime).Ticks is > 0 and var time
+        && (_until - context.Now).Ticks < time / 2 && (context.Now - _askedAt).Ticks > time / 4;
 
-    /// <summary>Whether it reads by itself only under a short lease in this view.</summary>
-    public bool IsShort { get; private set; }
-
-    /// <summary>For how much longer the lease lasts.</summary>
-    public TimeSpan Left => (_until ?? Times.Never) - context.Now;
-
-    private bool UsesLeases => !context.Options.ReadsByMajority || context.HasBug(InjectedBugs.ReadModeIgnored);
+    private TimeSpan Wanted =>
+        (context.Options.ReadsByMajority && !context.HasBug(InjectedBugs.ReadModeIgnored)) || !log.View.NotesLeases
+            ? TimeSpan.Zero
+            : context.Options.ShortLease == TimeSpan.Zero ? log.LeaseTime
+            : Times.Max(context.Options.ShortLease, new TimeSpan(RoundTripsPerLease * _roundTrip.Ticks));
 
     private bool IsFit => log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
         && service is { IsLeaving: false, IsHalted: false };
@@ -81,36 +87,41 @@ internal sealed class ReadLease(
         || rest.CoversSilenceAt(now) || context.HasBug(InjectedBugs.NoLeaseCheck));
 
     /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
-    /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
+    /// nothing above the heartbeat's committed uid was committed.</summary>
     public void TakeEcho(Heartbeat heartbeat)
     {
         if (HeardView != heartbeat.Epoch) (HeardView, _echoed) = (heartbeat.Epoch, context.Now);
-        IsShort = log.View.Sequencer != context.Self.Node
-            && (!UsesLeases || (heartbeat.OffersShortLease && context.Options.ShortLease > TimeSpan.Zero));
         if (heartbeat.LeaseRun != context.Options.Run) return;
         _echoed = Times.Max(_echoed, heartbeat.LeaseFrom);
         // Until a new sequencer has committed its predecessor's last uids, it does not know which of them were.
         if (heartbeat.Committed >= log.View.FirstUid.Previous)
             _freshWhenApplied ??= (heartbeat.LeaseFrom, heartbeat.Committed);
         Applied(machine.Applied);
-        if (!log.IsInSync) return;
-        var from = context.HasBug(InjectedBugs.LeaseFromArrival) ? context.Now : heartbeat.LeaseFrom;
-        _echoedUntil = Times.Max(from + log.LeaseTime * UsablePart, _echoedUntil);
-        if (!IsShort) TakeGrant(from, log.LeaseTime);
+        if (log.IsInSync) _echoedUntil = Times.Max(heartbeat.LeaseFrom + log.LeaseTime * UsablePart, _echoedUntil);
     }
 
-    /// <summary>Takes a lease that was granted to this run in the accepted view.</summary>
-    public void TakeGrant(TimeSpan from, TimeSpan time)
+    /// <summary>Returns the time to ask the other members for now, which this one grants; zero for no lease.</summary>
+    public TimeSpan Ask()
     {
-        if (!UsesLeases || (from <= _doubtedAt && !context.HasBug(InjectedBugs.DoubtedLeaseRevived))) return;
-        _until = context.HasBug(InjectedBugs.ShortLeaseNeverEnds)
-            ? _echoedUntil
-            : Times.Max(from + time * UsablePart, _until);
+        var time = Wanted;
+        TakeGrant(context.Self.Node, _askedAt = context.Now, time);
+        return time;
+    }
+
+    /// <summary>Takes what a member has granted to this run in the accepted view.</summary>
+    public void OnReply(MemberId from, ConfirmReply reply)
+    {
+        if (reply.Run == context.Options.Run && reply.Epoch == log.View.Epoch && log.View.HasMember(from))
+            TakeGrant(from.Node, reply.Clock, reply.Lease);
     }
 
     /// <summary>Gives up the lease and those that are in flight, because the clock may have stood still. The replica
     /// stays in service.</summary>
-    public void Doubt() => (_until, _doubtedAt) = (null, context.Now);
+    public void Doubt()
+    {
+        (_until, _doubtedAt) = (Times.Never, context.Now);
+        _grants.Clear();
+    }
 
     /// <summary>The state has reached this uid.</summary>
     public void Applied(Uid applied)
@@ -121,5 +132,25 @@ internal sealed class ReadLease(
     }
 
     /// <summary>Gives the lease up, and leaves the service until an echo of another view.</summary>
-    public void End() => (_until, _echoedUntil, _doubtedAt) = (null, null, Times.Never);
+    public void End()
+    {
+        Doubt();
+        (_echoedUntil, _doubtedAt, _askedAt) = (null, Times.Never, Times.Never);
+    }
+
+    private void TakeGrant(NodeId member, TimeSpan from, TimeSpan time)
+    {
+        if (time == TimeSpan.Zero || (from <= _doubtedAt && !context.HasBug(InjectedBugs.DoubtedLeaseRevived))) return;
+        var end = (context.HasBug(InjectedBugs.LeaseFromArrival) ? context.Now : from) + time * UsablePart;
+        _grants[member] = Times.Max(end, _grants.GetValueOrDefault(member, end));
+        var needed = context.HasBug(InjectedBugs.MinorityGrantsLease) ? 1 : log.View.Majority;
+        if (_grants.Count < needed) return;
+        var until = _grants.Values.OrderDescending().ElementAt(needed - 1);
+        // A member that is rolled back to 0.5.0 promises the sequencer's node at any time, and lists no lease.
+        if (!context.HasBug(InjectedBugs.LeaseWithoutSequencer))
+            until = Times.Min(until, _grants.GetValueOrDefault(log.View.Sequencer, Times.Never));
+        if (until <= _until) return;
+        _until = context.HasBug(InjectedBugs.LeaseNeverEnds) ? until + log.LeaseTime : until;
+        if (member != context.Self.Node) _roundTrip = Times.Min(context.Now - from, log.LeaseTime);
+    }
 }

@@ -68,7 +68,7 @@ internal sealed class WatchService(
     {
         if (lease.Serves) _aliveAt = context.Now;
         if (_watches.Count == 0) return;
-        // Watches outlast an ordinary election, which takes a little longer than the read leases.
+        // Watches outlast an ordinary election, which takes a little longer than an echo lasts.
         if (context.Now - _aliveAt > log.Patience / 2 && !context.HasBug(InjectedBugs.WatchesLeftBehind))
         {
             EndAll();

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
@@ -7,7 +8,8 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class Follower(
     ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
-    Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest)
+    Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest,
+    LeaseNotes notes)
 {
     // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
@@ -52,7 +54,7 @@ internal sealed class Follower(
     }
 
     /// <summary>A message from this node's own sequencer. A batch is acknowledged when the journal reports it, and a
-    /// heartbeat even while the node is leaving, so that the other members keep their read leases until the
+    /// heartbeat even while the node is leaving, so that the other members stay in service until the
     /// handover.</summary>
     public void OnOwn(PeerMessage message)
     {
@@ -78,11 +80,12 @@ internal sealed class Follower(
             recovery.Withdraw(difference, isWarning: true);
     }
 
-    // With the acknowledgement, this replica undertakes to promise no other epoch for a lease time (R1).
     private HeartbeatAck Take(Heartbeat message)
     {
         (HasBeenLed, LastHeartbeat) = (true, (message.Epoch, message.Round));
         timer.HeartbeatAcknowledged();
+        if ((message.Binds || !log.View.NotesLeases) && !context.HasBug(InjectedBugs.LongLeaseNotAwaited))
+            notes.AssumeGrants(context.Now);
         lease.TakeEcho(message);
         integrity.Request(message);
         if (message.WantsSurvey) survey.Continue();
@@ -93,7 +96,7 @@ internal sealed class Follower(
             log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion)
         {
             LeadCost = survey.LeadCost,
-            UsesShortLease = lease.IsShort,
+            UsesShortLease = true,
             MayRest = rest.MayRest,
         };
     }

@@ -41,9 +41,7 @@ internal sealed class Leadership(
     public Epoch LedEpoch { get; private set; }
 
     /// <summary>The accepted view has become active, with this node as its sequencer.</summary>
-    /// <param name="campaign">The campaign that made it.</param>
-    /// <param name="notBefore">Until when read leases that another sequencer granted may run.</param>
-    public void Lead(Campaign campaign, TimeSpan notBefore)
+    public void Lead(Campaign campaign)
     {
         var view = log.View;
         var inherited = new WriteRequest[view.FirstUid.Previous - machine.Applied];
@@ -58,11 +56,9 @@ internal sealed class Leadership(
             IsFirst = isFirst,
             Header = identity.HeaderTo(NodeId.None),
             LeaseTime = log.LeaseTime,
-            NotBefore = notBefore,
             Committed = log.Committed,
             Inherited = inherited,
             InheritedSpace = [.. inherited.Select(machine.SpaceFor)],
-            Promised = [.. campaign.Promises.Keys],
             Wanted = campaign.Purpose.FirstWanted,
             SlowPredecessor = campaign.Purpose.SlowPredecessor,
             Slice = NextSlice(),

@@ -51,6 +51,9 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
         foreach (var node in context.Nodes) context.Send(node, new Probe(Epoch.Zero, 0));
     }
 
+    /// <summary>The sequencer is gone, so there is nothing to wake.</summary>
+    public void End() => (IsResting, _until) = (false, Times.Never);
+
     /// <summary>Time has passed.</summary>
     public void Tick()
     {

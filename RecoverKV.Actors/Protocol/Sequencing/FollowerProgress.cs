@@ -64,9 +64,10 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
     public (long Run, TimeSpan Clock) Echo { get; private set; }
 
-    /// <summary>R5: when the echoed reading arrived. Its read lease expires at most a lease time later. Null if it
-    /// holds none.</summary>
-    public TimeSpan? GrantedAt { get; private set; }
+    /// <summary>R5: when the echoed reading arrived. Null if there is none.</summary>
+    public TimeSpan? EchoedAt { get; private set; }
+
+    public bool HasReadings => _readings.Count > 0;
 
     /// <summary>R5: whether none of its runs takes a lease from the heartbeats of this view.</summary>
     public bool UsesShortLease { get; private set; } = true;
@@ -79,6 +80,9 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
 
     /// <summary>R8: the heartbeat round in which its connection last ended.</summary>
     public long? DisconnectedIn { get; set; }
+
+    /// <summary>R8: why it should leave the in-sync set, for the log.</summary>
+    public string? Fault { get; set; }
 
     public bool IsDisconnected => Round <= DisconnectedIn;
 
@@ -109,13 +113,11 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <remarks>The runs of a member follow each other, and none acknowledges a round that began after its end. The
     /// current run is therefore the one that acknowledged the latest round. Any run may acknowledge a late copy of a
     /// heartbeat, so a run that has been replaced is never believed again.</remarks>
-    /// <param name="ack">The acknowledgement.</param>
-    /// <param name="believesAnyRun">An injected bug.</param>
-    public bool TryUpdate(HeartbeatAck ack, bool believesAnyRun)
+    public bool TryUpdate(HeartbeatAck ack)
     {
         if (ack.Run != Run)
         {
-            if (!believesAnyRun && (ack.Round <= Round || _earlierRuns.Contains(ack.Run))) return false;
+            if (ack.Round <= Round || _earlierRuns.Contains(ack.Run)) return false;
             if (Run != 0) _earlierRuns.Add(Run);
             (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
@@ -126,14 +128,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
         return true;
     }
 
-    /// <summary>R8: a run has given up its read lease. Returns false for a late message of another run, which must not
-    /// cancel the wait for the current run's lease. If no run is known yet, none was granted a lease.</summary>
-    public bool TryLeave(long run)
-    {
-        if (Run != run && Run != 0) return false;
-        (HasLeft, GrantedAt) = (true, null);
-        return true;
-    }
+    /// <summary>R8: a run is shutting down, unless this is a late message. Returns <see cref="HasLeft"/>.</summary>
+    public bool TryLeave(long run) => HasLeft |= Run == run || Run == 0;
 
     /// <summary>R5: a reading of its clock has arrived, after this round began.</summary>
     public void AddReading(TimeSpan now, long round, long run, TimeSpan clock)
@@ -144,15 +140,15 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
 
     /// <summary>R5: echoes the latest reading that arrived before this round began. Returns whether that is its first
     /// one, or the first after a gap.</summary>
-    public bool Grant(long round, TimeSpan gap)
+    public bool EchoBefore(long round, TimeSpan gap)
     {
-        var before = GrantedAt ?? Times.Never;
+        var before = EchoedAt ?? Times.Never;
         while (_readings.TryPeek(out var reading) && reading.Round < round)
         {
             _readings.Dequeue();
-            (Echo, GrantedAt) = ((reading.Run, reading.Clock), reading.ReceivedAt);
+            (Echo, EchoedAt) = ((reading.Run, reading.Clock), reading.ReceivedAt);
         }
 
-        return GrantedAt - before > gap;
+        return EchoedAt - before > gap;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
         _countedTo = context.Now;
         var excused = IsResting ? elapsed : elapsed - Times.Max(2 * _options.HeartbeatInterval, _options.Window / 4);
         if (excused <= TimeSpan.Zero || context.HasBug(InjectedBugs.OwnPauseIsSilence)) return elapsed;
-        view.Grants.Excuse(excused);
+        view.Rounds.Excuse(excused);
         foreach (var follower in view.Followers.All) follower.Excuse(context.Now, excused);
         return elapsed;
     }
@@ -35,7 +35,7 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     {
         if (view.Followers.Own.MayRest) view.Followers.ForgetSilent(2 * view.SilenceLimit);
         var rests = isQuiet && context.Now >= _awakeUntil && context.Slack == TimeSpan.Zero;
-        foreach (var follower in view.Followers.All) rests &= follower.MayRest && follower.Round == view.Grants.Round;
+        foreach (var follower in view.Followers.All) rests &= follower.MayRest && follower.Round == view.Rounds.Round;
         if (IsResting) pace.SkipRound();
         IsResting = rests;
         view.SendHeartbeats(pace, returns, rests ? _options.RestInterval : TimeSpan.Zero);
@@ -52,6 +52,6 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     public void Acknowledged(LedView view, FollowerProgress follower)
     {
         if (!follower.MayRest) Wake(view);
-        if (!IsResting && view.Grants.IsEchoAwaited) Send(view, isQuiet: false);
+        if (!IsResting && view.Rounds.IsEchoAwaited) Send(view, isQuiet: false);
     }
 }

@@ -30,11 +30,10 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     public bool TryChangeView(LedView view, ReplicaStatus replica)
     {
         // A view change would compete with the campaign of the successor.
-        if (!view.IsOpen || replica.IsLeaving || context.Now < _handoverEndsAt) return false;
+        if (replica.IsLeaving || context.Now < _handoverEndsAt) return false;
         var wanted = new HashSet<NodeId>();
         var reserve = new List<FollowerProgress>();
-        // R5: a longer lease time, as a node of 0.4.0 may have left, would delay the next election.
-        var changes = view.LeaseTime > _options.Lease && !context.HasBug(InjectedBugs.LeaseTimeStretched);
+        var changes = false;
         foreach (var follower in view.Followers.All)
         {
             var node = follower.Member.Node;
@@ -62,6 +61,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         }
 
         if (!changes || !IsMajority(view, wanted.Count)) return false;
+        foreach (var follower in view.Followers.InSync)
+            follower.Fault = wanted.Contains(follower.Member.Node) ? null : FaultOf(view, follower);
         context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay)));
         return true;
     }
@@ -77,8 +78,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             .Where(f => returns.ExclusionOf(f) != Exclusion.None && HasCaughtUp(view, f, replica))
             .Select(f => f.Member.Node)];
 
-    /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one. A view that is not
-    /// open is not handed over, because only this sequencer knows which read leases it waits for.</summary>
+    /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one.</summary>
     /// <param name="view">The active view.</param>
     /// <param name="to">The only node that may be asked; null for any.</param>
     public bool TryHandOver(LedView view, NodeId? to = null)
@@ -86,7 +86,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         var successor = view.Followers.InSync
             .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (to is null || f.Member.Node == to))
             .MaxBy(f => f.Contiguous);
-        if (successor is null || !view.IsOpen) return false;
+        if (successor is null) return false;
         context.Send(successor.Member.Node, new Handover(view.Epoch));
         return true;
     }
@@ -98,10 +98,10 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         var own = view.Followers.Own;
         // A survey is the better judge, but takes longer.
         var inTurn = holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero;
-        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || !view.IsOpen || context.Now < _nextHandoverAt) return false;
+        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.Now < _nextHandoverAt) return false;
         var successor = view.Followers.All.ToArray()
             .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
-            .Where(f => inTurn ? f.Round >= view.Grants.CompletedRound : pace.WouldLeadFaster(f, own))
+            .Where(f => inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own))
             .OrderBy(f => !f.IsInSync).ThenBy(f => f.LeadCost).FirstOrDefault();
         if (successor is null) return false;
         var reason = inTurn
@@ -120,13 +120,13 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble or slow peers keeps its role
     /// without a majority. If the others can hear it all the same, they need its silence to elect another.</summary>
     public bool ShouldKeepSilent(LedView view) =>
-        (long)((context.Now - view.Grants.QuorumAt) / view.LeaseTime) % 6 >= 3;
+        (long)((context.Now - view.Rounds.QuorumAt) / view.LeaseTime) % 6 >= 3;
 
     /// <summary>Why the sequencer should step down; null if it should not.</summary>
     public string? ReasonToResign(LedView view, ReplicaStatus replica)
     {
         // A node whose disk accepts nothing can neither be elected again nor vote, so it keeps its role.
-        if (context.Now - view.Grants.QuorumAt > 2 * (view.LeaseTime + context.Slack) && replica.DiskTrouble is null)
+        if (context.Now - view.Rounds.QuorumAt > 2 * (view.LeaseTime + context.Slack) && replica.DiskTrouble is null)
             return "it cannot reach a majority";
         var own = view.Followers.Own;
         if (!IsStalled(view, own, replica.DiskTrouble is not null) && !holdUps.IsHoldingUp(view, own)) return null;
@@ -155,6 +155,12 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             .Select(f => f.Member.Node).ToArray();
         return stalled.Length == 0 ? null : $"the disks of {string.Join(", ", stalled)} are not accepting writes";
     }
+
+    private string FaultOf(LedView view, FollowerProgress follower) =>
+        follower.IsDisconnected ? "its connections have ended"
+        : follower.Round < view.Rounds.CompletedRound
+            ? $"it has not responded for {(context.Now - follower.HeardAt).TotalMilliseconds:0} ms"
+            : $"it has stored no write for {(context.Now - follower.ProgressAt).TotalMilliseconds:0} ms";
 
     private bool IsFit(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
         follower.IsInSync ? !IsSilent(view, follower) : HasCaughtUp(view, follower, replica);

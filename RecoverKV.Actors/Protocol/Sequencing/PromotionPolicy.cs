@@ -12,7 +12,7 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
     public bool TryAdvance(LedView led, ReplicaStatus replica)
     {
         var view = led.View;
-        if (view.Roster is not { } roster || !led.IsOpen) return false;
+        if (view.Roster is not { } roster) return false;
         if (view.IsJoint)
         {
             context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, view.InSync, 0));

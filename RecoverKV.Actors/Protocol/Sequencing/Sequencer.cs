@@ -67,7 +67,7 @@ internal sealed class Sequencer
 
     /// <summary>The same, but members may be out of sync.</summary>
     public bool IsQuiet =>
-        _active is { IsOpen: true } view && !view.Followers.HasLearner && !view.View.IsJoint
+        _active is { } view && !view.Followers.HasLearner && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
 
     /// <summary>R18: whether no tick is needed for a <see cref="ProtocolOptions.RestInterval"/>.</summary>
@@ -123,7 +123,7 @@ internal sealed class Sequencer
             case SequencerInput.Suspend when _active is { } view:
                 _active = null;
                 _context.TellReplica(
-                    new SequencerOutput.Suspended(view.Epoch, view.Grants.QuorumAt, view.Followers.Progress()));
+                    new SequencerOutput.Suspended(view.Epoch, view.Rounds.QuorumAt, view.Followers.Progress()));
                 break;
             case SequencerInput.Resign:
                 Resign();
@@ -153,7 +153,7 @@ internal sealed class Sequencer
                 view.Batches.Send();
                 break;
             case SequencerInput.Disconnected lost when _active?.Followers.Latest(lost.Node) is { } follower:
-                follower.DisconnectedIn = _active.Grants.Round;
+                follower.DisconnectedIn = _active.Rounds.Round;
                 _policy.TryChangeView(_active, _replica);
                 break;
             case SequencerInput.Wake when _active is { } view:
@@ -183,9 +183,8 @@ internal sealed class Sequencer
             return;
         }
 
-        if ((isHeartbeatDue || view.Grants.IsRoundDue) && !_policy.ShouldKeepSilent(view))
+        if ((isHeartbeatDue || view.Rounds.IsRoundDue) && !_policy.ShouldKeepSilent(view))
             _heartbeats.Send(view, IsQuiet);
-        view.AdvanceCommitted();
         RefuseIfBlocked(view);
         view.Batches.Resend();
         if (_policy.Excluded(view, _replica) is var excluded && !excluded.AsSpan().SequenceEqual(view.Excluded))
@@ -203,8 +202,7 @@ internal sealed class Sequencer
         var previous = _latest;
         _context.Follow(lead.View);
         var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
-        var opensAt = Times.Max(Times.Max(_context.Now, lead.NotBefore), previous?.LeasesEndAt(lead));
-        var view = _active = _latest = new LedView(_context, _queue, lead, committed, opensAt);
+        var view = _active = _latest = new LedView(_context, _queue, lead, committed);
         (_header, _replica) = (lead.Header, lead.Status);
         ReportStatus(view);
         if (lead.SlowPredecessor is not null) _policy.NoteSlowPredecessor();
@@ -214,7 +212,7 @@ internal sealed class Sequencer
         _context.Log(LogEvents.SequencerElected, $"{_context.Self} is the sequencer of {lead.View}");
         _admission.Inherit(lead.Inherited);
         _queue.Requeue(lead.Inherited, lead.InheritedSpace);
-        view.AdvanceCommitted();
+        view.Batches.Commit(view.Followers.HeldByAll);
         _heartbeats.Begin(view);
         view.Batches.Send();
     }
@@ -250,11 +248,11 @@ internal sealed class Sequencer
         }
 
         var before = (follower.Lacks, follower.Version);
-        if (!follower.TryUpdate(ack, _context.HasBug(InjectedBugs.OlderRunBelieved))) return;
+        if (!follower.TryUpdate(ack)) return;
         _pace.Acknowledged(follower);
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
-        if (!follower.HasLeft) view.Grants.Acknowledged(follower, ack);
+        if (!follower.HasLeft) view.Rounds.Acknowledged(follower, ack);
         _heartbeats.Acknowledged(view, follower);
     }
 
@@ -274,7 +272,7 @@ internal sealed class Sequencer
     }
 
     private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
-        view.Epoch, view.OpensAt, view.StalledDisks, view.Followers.Versions, view.Followers.Shortages)
+        view.Epoch, view.ActiveAt, view.StalledDisks, view.Followers.Versions, view.Followers.Shortages)
     {
         Excluded = view.Excluded,
     });

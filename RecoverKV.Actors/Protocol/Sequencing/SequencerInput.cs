@@ -26,9 +26,6 @@ internal abstract record SequencerInput
         /// <summary>R5: the lease time of the view.</summary>
         public required TimeSpan LeaseTime { get; init; }
 
-        /// <summary>R8: read leases that an earlier sequencer granted may run until this time.</summary>
-        public required TimeSpan NotBefore { get; init; }
-
         /// <summary>The committed uid that the replica knows.</summary>
         public required Uid Committed { get; init; }
 
@@ -37,9 +34,6 @@ internal abstract record SequencerInput
 
         /// <summary>How much space each inherited request needs.</summary>
         public required long[] InheritedSpace { get; init; }
-
-        /// <summary>The members that promised the epoch, and therefore hold no read lease of an earlier one.</summary>
-        public required MemberId[] Promised { get; init; }
 
         /// <summary>The nodes that were meant to be in-sync.</summary>
         public required NodeId[] Wanted { get; init; }

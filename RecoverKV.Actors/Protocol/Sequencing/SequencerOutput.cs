@@ -18,12 +18,12 @@ internal abstract record SequencerOutput(Epoch Epoch)
 
     /// <summary>What the replica needs to know about the view. Sent first in each view, and after a change.</summary>
     /// <param name="Epoch">The epoch of the view.</param>
-    /// <param name="OpensAt">R8: nothing is committed before this time.</param>
+    /// <param name="ActiveAt">When it became active.</param>
     /// <param name="StalledDisks">Which disks keep writes from being committed, if any.</param>
     /// <param name="Versions">R12: the peer protocol versions that nodes have reported in this view.</param>
     /// <param name="Shortages">The in-sync members that are out of space.</param>
     public sealed record Status(
-        Epoch Epoch, TimeSpan OpensAt, string? StalledDisks, (NodeId Node, int Version)[] Versions,
+        Epoch Epoch, TimeSpan ActiveAt, string? StalledDisks, (NodeId Node, int Version)[] Versions,
         MemberShortage[] Shortages) : SequencerOutput(Epoch)
     {
         /// <inheritdoc cref="LedView.Excluded"/>

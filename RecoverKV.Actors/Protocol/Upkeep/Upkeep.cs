@@ -39,8 +39,8 @@ internal sealed class Upkeep(
             return;
         }
 
-        // Another sequencer may have answered keep-alives until the view opens.
-        machine.Leases.Begin(status.OpensAt);
+        // Another sequencer may have answered keep-alives until the view became active.
+        machine.Leases.Begin(status.ActiveAt);
         machine.Compaction.Begin();
     }
 
@@ -98,9 +98,8 @@ internal sealed class Upkeep(
         leadership.Propose([entry]);
     }
 
-    // Until the view opens, the previous sequencer may answer keep-alives.
     private bool CanLogTime(SequencerOutput.Status status) =>
-        context.Now >= status.OpensAt && IsCaughtUp && status.StalledDisks is null && service.DiskTrouble is null;
+        IsCaughtUp && status.StalledDisks is null && service.DiskTrouble is null;
 
     private void AbandonClockEntry()
     {

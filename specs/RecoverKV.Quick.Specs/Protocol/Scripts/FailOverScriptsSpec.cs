@@ -127,7 +127,7 @@ public sealed class FailOverScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.LongerLeaseCutShort)]
+    [ScriptOf(InjectedBugs.NoWaitForLease)]
     internal void A_longer_lease_outlasts_a_handover_and_a_restart_of_the_successor(InjectedBugs bug)
     {
         var cluster = WithLongLease(bug);

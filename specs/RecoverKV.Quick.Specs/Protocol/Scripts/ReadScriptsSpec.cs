@@ -17,7 +17,7 @@ public sealed class ReadScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.SilentBeforeStart)]
+    [ScriptOf(InjectedBugs.LeaseForgottenInRestart)]
     internal void A_voter_waits_out_the_lease_that_its_previous_run_helped_to_grant(InjectedBugs bug)
     {
         var cluster = WithWaitingCandidate(bug);
@@ -52,7 +52,7 @@ public sealed class ReadScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.ShortLeaseNeverEnds, InjectedBugs.ShortLeaseNotAwaited)]
+    [ScriptOf(InjectedBugs.LeaseNeverEnds, InjectedBugs.NoWaitForLease)]
     internal void The_short_lease_of_a_dropped_member_ends_before_the_next_commit(InjectedBugs bug)
     {
         var cluster = new LinkedCores(3, change: o => LinkedCores.OfNode(o) with { ShortLease = Ms(500) }, bug: bug);
@@ -67,7 +67,7 @@ public sealed class ReadScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.ShortLeaseOutlastsGrantor)]
+    [ScriptOf(InjectedBugs.NoWaitForLease)]
     internal void A_short_lease_from_a_partitioned_sequencer_ends_with_its_own(InjectedBugs bug)
     {
         var cluster = new LinkedCores(5, lease: 3000, change: o => o with { ShortLease = Ms(3000) }, bug: bug);
@@ -94,7 +94,7 @@ public sealed class ReadScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.OlderRunBelieved)]
+    [ScriptOf(InjectedBugs.NoWaitForLease)]
     internal void Late_messages_of_a_stopped_run_do_not_give_up_the_lease_of_the_next(InjectedBugs bug)
     {
         var cluster = new LinkedCores(3, bug: bug);
@@ -113,7 +113,7 @@ public sealed class ReadScriptsSpec
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.NoWaitAfterSequencerEnded)]
+    [ScriptOf(InjectedBugs.NoWaitForLease)]
     internal void A_replica_waits_out_the_leases_that_its_failed_sequencer_granted(InjectedBugs bug)
     {
         var cluster = new LinkedCores(3, lease: 3000, bug: bug) { CutOff = { 3 } };

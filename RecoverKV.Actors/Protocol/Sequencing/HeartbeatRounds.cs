@@ -1,19 +1,16 @@
-using RecoverKV.Actors.Protocol.Sequencing;
-
-namespace RecoverKV.Actors.Protocol;
+namespace RecoverKV.Actors.Protocol.Sequencing;
 
 /// <summary>
-/// R5: heartbeat rounds, and the read leases that they grant. A replica that acknowledges a round promises no other
-/// epoch for a lease time. Once a majority has done so, every clock reading that arrived before the round began may be
-/// echoed, and the replica that took it counts its lease from that reading. Not thread-safe.
+/// R5: heartbeat rounds. Once a majority has acknowledged one, every clock reading that arrived before it began may be
+/// echoed. Not thread-safe.
 /// </summary>
 /// <param name="context">The sequencer's context.</param>
 /// <param name="view">The view.</param>
 /// <param name="followers">The replicas.</param>
 /// <param name="leaseTime">The lease time of the view.</param>
-internal sealed class ReadLeaseGrants(ProtocolContext context, View view, FollowerSet followers, TimeSpan leaseTime)
+internal sealed class HeartbeatRounds(ProtocolContext context, View view, FollowerSet followers, TimeSpan leaseTime)
 {
-    // The latest round that each member has acknowledged, which binds it for the earlier ones too.
+    // The latest round that each member has acknowledged, which counts for the earlier ones too.
     private readonly Dictionary<MemberId, long> _acknowledged = [];
     private TimeSpan _nextRoundAt;
 
@@ -53,14 +50,16 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
         if (follower != followers.Own) follower.AddReading(context.Now, Round, ack.Run, ack.Clock);
         if (!context.Votes(view, follower.Member) || ack.Round > Round) return;
         _acknowledged[follower.Member] = Math.Max(ack.Round, _acknowledged.GetValueOrDefault(follower.Member));
-        if (!HasQuorum(CompletedRound + 1)) return;
         while (HasQuorum(CompletedRound + 1)) (QuorumAt, CompletedRound) = (context.Now, CompletedRound + 1);
         var gap = (leaseTime + context.Slack) / 2;
-        foreach (var member in followers.All) IsEchoAwaited |= member.Grant(CompletedRound, gap);
+        foreach (var member in followers.All)
+        {
+            IsEchoAwaited |= member.EchoBefore(CompletedRound, gap)
+                || (CompletedRound == Round && member is { IsInSync: true, EchoedAt: null, HasReadings: true });
+        }
     }
 
-    // The majority must include this node's replica. The other members promise it a new epoch at any time (R1), so once
-    // this tenure and its record of grants are gone, only that replica's own wait protects the leases.
+    // A node of 0.5.0 may take a read lease from the echo, which like any other needs the sequencer's node.
     private bool HasQuorum(long round) => _acknowledged.GetValueOrDefault(context.Self) >= round
         && _acknowledged.Values.Count(latest => latest >= round) >= view.Majority;
 }

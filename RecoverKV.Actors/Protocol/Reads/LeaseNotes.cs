@@ -1,0 +1,46 @@
+namespace RecoverKV.Actors.Protocol.Reads;
+
+/// <summary>R5: grants read leases, and notes them for this replica's promises. Not thread-safe.</summary>
+internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
+{
+    private readonly Dictionary<NodeId, TimeSpan> _ends = [];
+    private (NodeId[] Nodes, TimeSpan Until) _withheld = ([], Times.Never);
+
+    public NotedLease[] Running =>
+        [.. _ends.Where(e => e.Value > context.Now).Select(e => new NotedLease(e.Key, e.Value - context.Now))];
+
+    /// <summary>Until this time, any node may have been granted the longest lease.</summary>
+    public void AssumeGrants(TimeSpan until) => Note(NodeId.None, until + log.LeaseTime);
+
+    /// <summary>A view has been accepted. One of 0.5.0 may have begun before the earlier leases ended.</summary>
+    public void BeginView()
+    {
+        _withheld.Nodes = [];
+        if (log.View.NotesLeases) _ends.Clear();
+        else AssumeGrants(context.Now);
+    }
+
+    /// <summary>R8: lets the leases of these nodes run out.</summary>
+    public void Withhold(NodeId[] nodes) => _withheld = (nodes, context.Now + log.LeaseTime);
+
+    public void OnConfirm(MemberId from, Confirm request)
+    {
+        var epoch = context.HasBug(InjectedBugs.LeaseGrantedAfterPromise) ? log.View.Epoch : log.Promised.Epoch;
+        var reply = new ConfirmReply(epoch, request.Run, request.Number);
+        if (request.Lease > TimeSpan.Zero && request.Epoch == epoch && log.View.Epoch == epoch && MayGrant(from))
+        {
+            var longest = context.HasBug(InjectedBugs.LeaseExceedsView) ? request.Lease : log.LeaseTime;
+            reply = reply with { Clock = request.Clock, Lease = Times.Min(request.Lease, longest) };
+            Note(from.Node, context.Now + reply.Lease);
+        }
+
+        context.Send(from.Node, reply);
+    }
+
+    // After a restart, only the view on disk says how long a lease may be.
+    private bool MayGrant(MemberId to) => log.IsViewDurable && log.View.IsInSync(to)
+        && !(context.Now < _withheld.Until && _withheld.Nodes.Contains(to.Node));
+
+    private void Note(NodeId holder, TimeSpan end) =>
+        _ends[holder] = Times.Max(end, _ends.GetValueOrDefault(holder, end));
+}
