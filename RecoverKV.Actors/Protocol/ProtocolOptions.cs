@@ -68,6 +68,8 @@ public sealed record ProtocolOptions
     /// <summary>R5: whether this replica takes no read lease, so that a majority confirms each of its reads.</summary>
     internal bool ReadsByMajority { get; init; }
 
+    internal bool HasLongLeases => ShortLease == TimeSpan.Zero && !ReadsByMajority;
+
     /// <summary>R8: the shortest time for which a silent member may hold up a commit; zero for
     /// <see cref="SilenceLimit"/>.</summary>
     internal TimeSpan DropAfter { get; init; }

@@ -66,7 +66,7 @@ internal sealed class ReplicaParts : IReplicaControl
             Gaps, Rest, Notes);
         Election = new Election(
             context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Lease, Notes, Rest, Disconnections);
-        Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election);
+        Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election, Lease);
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(

@@ -15,6 +15,9 @@ internal sealed record ElectionPurpose(
 {
     /// <summary>The nodes that were wanted in the first attempt. Later attempts leave out those that failed.</summary>
     public NodeId[] FirstWanted { get; } = Wanted ?? [];
+
+    /// <summary>The members that store no writes, and so may store no promise either.</summary>
+    public NodeId[] Stalled { get; init; } = [];
 }
 
 /// <summary>
@@ -23,7 +26,7 @@ internal sealed record ElectionPurpose(
 /// </summary>
 internal sealed class Campaign(
     ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose,
-    NodeId[] nodes, CampaignFailures failures, QuorumDelay delay, Func<NodeId, bool> isExpected)
+    NodeId[] nodes, CampaignFailures failures, QuorumDelay delay, Disconnections disconnections, ElectionTimer timer)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
@@ -124,6 +127,10 @@ internal sealed class Campaign(
         if (Failure is null && !IsUnanswered && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
     }
 
+    /// <summary>Whether its view waits for this node to accept it, while another view could do without.</summary>
+    public bool IsHeldUpBy(NodeId node) => _view?.InSync.Length > Majority && _view.InSync.Contains(node)
+        && !Responsive.Contains(node) && Purpose.Change is null;
+
     /// <summary>A replica has promised the epoch.</summary>
     public void OnPromise(MemberId from, Promise promise)
     {
@@ -162,6 +169,7 @@ internal sealed class Campaign(
                     context.Send(member.Node, _synchronize);
             }
 
+            if (AwaitedLease is var (holder, _) && nodes.Contains(holder)) context.Send(holder, Request);
             return;
         }
 
@@ -250,7 +258,8 @@ internal sealed class Campaign(
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
         var expected = Purpose.Wanted
             ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
-        return expected.Any(node => !HasPromised(node) && (isRetry || isExpected(node)))
+        bool IsNear(NodeId n) => !disconnections.IsGone(n) && (!timer.HasLostSequencer || newest.InSync.Contains(n));
+        return expected.Any(node => !HasPromised(node) && (isRetry || IsNear(node)))
             && WaitsForRest(_startedAt, wait);
     }
 
@@ -288,12 +297,14 @@ internal sealed class Campaign(
     {
         AwaitedLease = null;
         var (from, last) = (_synchronize!.Base, _synchronize.Target);
-        var ready = _targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
+        var targets = Array.FindAll(_targets, member => !disconnections.IsGone(member.Node));
+        if (targets.Length < Majority) targets = _targets;
+        var ready = targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
         if (!IsMajority(ready.Length, Majority) || !ready.Contains(context.Self)) return;
         // R15: a learner becomes a member only together with being in-sync.
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
-        if (ready.Length < _targets.Length && WaitsForRest(_synchronizingSince, _options.ResendInterval)) return;
+        if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, _options.ResendInterval)) return;
         (AwaitedLease, _progressAt) = (_leases.Last(from, _members), context.Now);
         if (AwaitedLease is not null) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));

@@ -6,10 +6,10 @@ namespace RecoverKV.Actors.Protocol;
 /// is then removed without a wait. Not thread-safe.</summary>
 internal sealed class Departure(
     ProtocolContext context, ServiceState service, ReplicaLog log, ReadService reads, Leadership leadership,
-    Forwarding forwarding, Election election)
+    Forwarding forwarding, Election election, ReadLease lease)
 {
     private TimeSpan _begunAt;
-    private TimeSpan _announcedAt = Times.Never;
+    private (TimeSpan At, Epoch View) _announced = (Times.Never, Epoch.Zero);
     private bool _hasLeft;
 
     /// <summary>Begins to leave. <see cref="Effect.Left"/> follows within two lease times.</summary>
@@ -17,8 +17,17 @@ internal sealed class Departure(
     {
         if (service.IsLeaving) return;
         (service.IsLeaving, _begunAt) = (true, context.Now);
+        _announced.View = lease.HeardView ?? Epoch.Zero;
         reads.EndLease();
         leadership.ReportStatus();
+        Tick();
+    }
+
+    /// <summary>A view is active, and may have missed the announcement.</summary>
+    public void OnHeartbeat(Epoch view)
+    {
+        if (!service.IsLeaving || view == _announced.View) return;
+        _announced = (Times.Never, view);
         Tick();
     }
 
@@ -34,9 +43,9 @@ internal sealed class Departure(
             context.Emit(new Effect.Left());
             forwarding.Left();
         }
-        else if (context.Now - _announcedAt > context.Options.ResendInterval)
+        else if (context.Now - _announced.At > context.Options.ResendInterval)
         {
-            _announcedAt = context.Now;
+            _announced.At = context.Now;
             if (leadership.IsLeading) leadership.HandOver();
             else if (!election.IsCampaigning && log.IsViewCurrent)
                 context.Send(log.View.Sequencer, new Leaving(log.View.Epoch, context.Options.Run));

@@ -44,7 +44,7 @@ internal sealed class Disconnections(ProtocolContext context, ReplicaLog log)
             context.Log(
                 LogEvents.DisconnectionsIgnored,
                 $"{context.Self} lost its connections to {node}, which kept running; only silence counts as a failure "
-                + $"until that has not happened for {IgnoredFor.TotalSeconds:0} s");
+                + $"for the next {IgnoredFor.TotalSeconds:0} s");
         }
 
         _ignoredUntil = context.Now + IgnoredFor;

@@ -93,8 +93,18 @@ internal sealed class Election(
     {
         if (!disconnections.TryAdd(node)) return;
         leadership.Disconnected(node);
-        var isQuick = log.View.NotesLeases && (_options.ShortLease > TimeSpan.Zero || _options.ReadsByMajority);
-        if (node != log.Promised.Candidate || !isQuick || context.HasBug(InjectedBugs.DisconnectionIgnored)) return;
+        if (_campaign is { } campaign)
+        {
+            if (campaign.IsHeldUpBy(node)) BeginCampaign(NextEpoch, campaign.Purpose);
+            else Tick();
+            return;
+        }
+
+        var isNews = node == log.Promised.Candidate
+            || (timer.HasLostSequencer && log.IsViewCurrent && _canvass is null);
+        var isQuick = log.View.NotesLeases && !_options.HasLongLeases;
+        if (!isNews || !isQuick || context.HasBug(InjectedBugs.DisconnectionIgnored)) return;
+        _canvass = null;
         if (!timer.HasLostSequencer)
             context.Log(LogEvents.SequencerDisconnected, $"{context.Self} is disconnected from its sequencer, {node}");
         rest.End();
@@ -271,7 +281,8 @@ internal sealed class Election(
     private bool AwaitsLongLease(Canvassing canvass)
     {
         if (!leadership.IsLeading || canvass.Purpose.Wanted is not { } wanted) return false;
-        NodeId[] absent = [.. log.View.InSync.Except(wanted).Except(canvass.WouldPromise.Select(voter => voter.Node))];
+        var promising = canvass.WouldPromise.Select(voter => voter.Node).Except(canvass.Purpose.Stalled);
+        NodeId[] absent = [.. log.View.InSync.Except(wanted).Except(promising)];
         var (holder, left) = notes.Running.Where(l => absent.Contains(l.Holder)).DefaultIfEmpty().MaxBy(l => l.Left);
         if (left <= _options.ResendInterval) return false;
         notes.Withhold(absent);
@@ -279,13 +290,9 @@ internal sealed class Election(
         return true;
     }
 
-    // Whether its promise is worth a short wait.
-    private bool IsExpected(NodeId node) =>
-        !disconnections.IsGone(node) && (!timer.HasLostSequencer || log.View.InSync.Contains(node));
-
     private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
     {
-        _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures, delay, IsExpected);
+        _campaign = new(context, log, leadership, epoch, purpose, Nodes, _failures, delay, disconnections, timer);
         _options.Campaigns?.Begin(context.Now, _options.Run);
         var request = _campaign.Request;
         // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
@@ -304,6 +311,7 @@ internal sealed class Election(
             _options.Campaigns?.End(_options.Run);
             if (!campaign.ContinuesTenure) ElectedAt = context.Now;
             leadership.Lead(campaign);
+            foreach (var node in log.View.InSync.Where(disconnections.IsGone)) leadership.Disconnected(node);
         }
     }
 

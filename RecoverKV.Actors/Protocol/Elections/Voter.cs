@@ -11,6 +11,8 @@ internal sealed class Voter(
     ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
     Synchronization synchronization, GapRepair gaps, Rest rest, LeaseNotes notes)
 {
+    // The nodes that have canvassed since the view was accepted.
+    private readonly HashSet<NodeId> _canvassers = [];
     private (MemberId From, Guid Cluster, Canvass Message)? _refused;
 
     /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11) or joins a
@@ -32,6 +34,7 @@ internal sealed class Voter(
             isEligible &= message.View >= roster.BasedOn && view.HasMember(from);
         var would = isEligible && service.DiskTrouble is null && !IsEngaged(from, message)
             && MayPromise(cluster, message.Epoch) && (IsAuthorized(from, message.Handover) || !HasSequencer());
+        _canvassers.Add(from.Node);
         _refused = would ? null : (from, cluster, message);
         context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));
     }
@@ -52,7 +55,7 @@ internal sealed class Voter(
         var epoch = message.Epoch;
         if (epoch != log.Promised.Epoch)
         {
-            if (!MayPromise(cluster, epoch) || (!message.AwaitsLeases && MustProtectLeases(from, message))) return;
+            if (!MayPromise(cluster, epoch) || Ignores(from, message)) return;
             LeaveEpoch(isForSelf: from == context.Self);
             log.Promise(epoch, from.Node);
             timer.CandidateHeard();
@@ -151,10 +154,15 @@ internal sealed class Voter(
             ? leadership.HasSequencer
             : candidate.Node == log.View.Sequencer && log.View.HasMember(candidate));
 
-    // A candidate of 0.5.0 waits for read leases only if it is authorized. Any other has to ask again.
-    private bool MustProtectLeases(MemberId candidate, RequestPromise request) =>
-        !IsAuthorized(candidate, request.Handover) && !context.HasBug(InjectedBugs.PromiseUnderLease)
-        && (HasSequencer() || notes.Running.Length > 0);
+    // A campaign that is left over from an earlier view must not depose a working sequencer. A candidate of 0.5.0 waits
+    // for read leases only if it is authorized.
+    private bool Ignores(MemberId candidate, RequestPromise request)
+    {
+        if (candidate == context.Self || IsAuthorized(candidate, request.Handover)) return false;
+        return request.AwaitsLeases
+            ? HasSequencer() && log.IsViewCurrent && !_canvassers.Contains(candidate.Node)
+            : (HasSequencer() || notes.Running.Length > 0) && !context.HasBug(InjectedBugs.PromiseUnderLease);
+    }
 
     // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.
     private bool MayAccept(View view)
@@ -176,6 +184,7 @@ internal sealed class Voter(
         gaps.ForgetFetches();
         log.Accept(view);
         notes.BeginView();
+        _canvassers.Clear();
         applier.ApplyCommitted();
         log.ExpectDurable();
         timer.HeartbeatAcknowledged();

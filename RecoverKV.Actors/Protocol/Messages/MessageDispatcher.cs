@@ -62,8 +62,8 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 _leadership.OnStatus(status);
                 break;
             case SequencerOutput.ChangeView change:
-                parts.Election.Canvass(
-                    new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay, Change: change.Membership));
+                ElectionPurpose purpose = new(change.Wanted, JoinDelay: change.JoinDelay, Change: change.Membership);
+                parts.Election.Canvass(purpose with { Stalled = change.Stalled });
                 break;
             case SequencerOutput.ProposalDropped dropped: parts.Upkeep.OnProposalDropped(dropped.Number); break;
             case SequencerOutput.DigestAgreed agreed: parts.Follower.CheckDigest(agreed.Mark); break;
@@ -149,6 +149,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     private void AfterHeartbeat(Heartbeat heartbeat)
     {
         parts.Forwarding.OnHeartbeat(heartbeat);
+        parts.Departure.OnHeartbeat(heartbeat.Epoch);
         parts.ReadIndex.OnEcho(heartbeat);
         parts.Reads.OnReadIndex();
     }

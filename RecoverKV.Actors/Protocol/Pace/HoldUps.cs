@@ -51,10 +51,13 @@ internal sealed class HoldUps(ProtocolContext context)
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
         if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
-        if (member.IsDisconnected && member.Contiguous < view.Batches.Last) return true;
+        // Writes would have to wait for a long read lease anyway.
+        var isQuick = member.UsesShortLease && !_options.HasLongLeases;
+        if (isQuick && member.IsDisconnected && member.Contiguous < view.Batches.Last) return true;
         if (member.BehindSince is not { } since) return false;
         var limit = Times.Max(view.SilenceLimit, _options.ToleratedDelay);
         if (context.Now - since > limit + 3 * _majorityStep + TransitTime(view)) return true;
+        if (!isQuick) return false;
         // Each mistake after the first doubles the time.
         var mistakes = Math.Clamp(Math.Ceiling((_mistakesEndAt - context.Now) / MistakeTime), 1, 8);
         return IsAbsent(view, member, Times.Max(_options.DropAfter * Math.Pow(2, mistakes - 1), 2 * _majorityStep));

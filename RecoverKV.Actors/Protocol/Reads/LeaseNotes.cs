@@ -16,8 +16,9 @@ internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
     public void BeginView()
     {
         _withheld.Nodes = [];
-        if (log.View.NotesLeases) _ends.Clear();
-        else AssumeGrants(context.Now);
+        if (!log.View.NotesLeases) AssumeGrants(context.Now);
+        // Any other member may have granted leases in this very view, and then been restored from an older copy.
+        else if (log.IsInSync) _ends.Clear();
     }
 
     /// <summary>R8: lets the leases of these nodes run out.</summary>

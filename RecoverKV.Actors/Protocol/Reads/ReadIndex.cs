@@ -102,7 +102,7 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
         if (!lease.IsAlive || heartbeat.LeaseRun != context.Options.Run) return;
         _confirmations.OnEcho(heartbeat.LeaseFrom);
         TakeConfirmation();
-        if (context.Options.ShortLease == TimeSpan.Zero && heartbeat.Rest == TimeSpan.Zero) RenewLease();
+        if (lease.IsKept) RenewLease();
     }
 
     private void RenewLease()

@@ -22,7 +22,9 @@ internal sealed class ReadLease(
     private readonly Dictionary<NodeId, TimeSpan> _grants = [];
     private TimeSpan _until = Times.Never;
     private TimeSpan _askedAt = Times.Never;
-    private TimeSpan _roundTrip;
+
+    // The shorter one counts, so that a single pause does not lengthen the next lease.
+    private (TimeSpan Last, TimeSpan Shorter) _roundTrips;
     private TimeSpan? _echoedUntil;
 
     // Readings up to this one give no lease.
@@ -56,11 +58,14 @@ internal sealed class ReadLease(
     public bool IsRenewalDue => Times.Min(Wanted, log.LeaseTime).Ticks is > 0 and var time
         && (_until - context.Now).Ticks < time / 2 && (context.Now - _askedAt).Ticks > time / 4;
 
+    /// <summary>Whether it is renewed without reads too.</summary>
+    public bool IsKept => context.Options.ShortLease == TimeSpan.Zero && !rest.MayRest;
+
     private TimeSpan Wanted =>
         (context.Options.ReadsByMajority && !context.HasBug(InjectedBugs.ReadModeIgnored)) || !log.View.NotesLeases
             ? TimeSpan.Zero
             : context.Options.ShortLease == TimeSpan.Zero ? log.LeaseTime
-            : Times.Max(context.Options.ShortLease, new TimeSpan(RoundTripsPerLease * _roundTrip.Ticks));
+            : Times.Max(context.Options.ShortLease, new TimeSpan(RoundTripsPerLease * _roundTrips.Shorter.Ticks));
 
     private bool IsFit => log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
         && service is { IsLeaving: false, IsHalted: false };
@@ -151,6 +156,7 @@ internal sealed class ReadLease(
             until = Times.Min(until, _grants.GetValueOrDefault(log.View.Sequencer, Times.Never));
         if (until <= _until) return;
         _until = context.HasBug(InjectedBugs.LeaseNeverEnds) ? until + log.LeaseTime : until;
-        if (member != context.Self.Node) _roundTrip = Times.Min(context.Now - from, log.LeaseTime);
+        var roundTrip = Times.Min(context.Now - from, log.LeaseTime);
+        if (member != context.Self.Node) _roundTrips = (roundTrip, Times.Min(roundTrip, _roundTrips.Last));
     }
 }

@@ -63,7 +63,11 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         if (!changes || !IsMajority(view, wanted.Count)) return false;
         foreach (var follower in view.Followers.InSync)
             follower.Fault = wanted.Contains(follower.Member.Node) ? null : FaultOf(view, follower);
-        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay)));
+        var stalled = view.Followers.InSync.Where(f => IsStalled(view, f) || holdUps.IsHoldingUp(view, f));
+        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay))
+        {
+            Stalled = [.. stalled.Select(follower => follower.Member.Node)],
+        });
         return true;
     }
 
@@ -85,7 +89,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     {
         var successor = view.Followers.InSync
             .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (to is null || f.Member.Node == to))
-            .MaxBy(f => f.Contiguous);
+            .MaxBy(f => (!f.IsDisconnected, f.Contiguous));
         if (successor is null) return false;
         context.Send(successor.Member.Node, new Handover(view.Epoch));
         return true;

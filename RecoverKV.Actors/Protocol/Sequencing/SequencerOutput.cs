@@ -43,7 +43,11 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="JoinDelay">How many extra resend intervals to wait for a node that was too late before.</param>
     /// <param name="Membership">R15: the promotion or removal that the view should make, if any.</param>
     public sealed record ChangeView(Epoch Epoch, NodeId[] Wanted, double JoinDelay, MembershipChange? Membership = null)
-        : SequencerOutput(Epoch);
+        : SequencerOutput(Epoch)
+    {
+        /// <inheritdoc cref="ElectionPurpose.Stalled"/>
+        public NodeId[] Stalled { get; init; } = [];
+    }
 
     /// <summary>R13: the proposed request with this number will not be logged.</summary>
     public sealed record ProposalDropped(Epoch Epoch, long Number) : SequencerOutput(Epoch);

@@ -46,7 +46,7 @@ internal sealed class LeaseService(
             machine.Leases.TryRenew(context.Now, request);
         // A holder acts on a keep-alive for a whole time to live, so that never rests on the read lease.
         var isRead = request.Question != LeaseQuestion.KeepAlive || context.HasBug(InjectedBugs.KeepAliveUnderLease);
-        if (!MayAnswer || (isRead && lease.IsValid)) AwaitWrites(held, MayAnswer);
+        if (!MayAnswer || (isRead && index.TryUseLease())) AwaitWrites(held, MayAnswer);
         else if (TryHold(held)) index.WhenConfirmed(isConfirmed => AwaitWrites(Release(held), isConfirmed));
     }
 
