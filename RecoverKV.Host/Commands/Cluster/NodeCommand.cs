@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Host.Native;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
@@ -66,6 +67,7 @@ internal static class NodeCommand
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
         GcTuner.Start(settings.Memory);
+        if (settings.Members.Count > 1 || settings.Pool.IsJoining) StackTraces.Prepare();
         try
         {
             await using var server = await RecoverKvServer.StartAsync(settings, log, interrupt.Token);
