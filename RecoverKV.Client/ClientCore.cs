@@ -67,6 +67,7 @@ internal sealed class ClientCore
             case WriteReplies replies:
                 Map.Offer(replies.View, from);
                 Writes.Receive(replies, from);
+                if (replies.Answers is [{ Status: WriteStatus.NotSequencer }, ..]) Map.SeekSuccessorOf(from);
                 break;
             case ReadReplies replies:
                 Map.Offer(replies.View, from);
@@ -86,7 +87,11 @@ internal sealed class ClientCore
                 break;
             case ClusterView view:
                 from?.Answered(view.Id, now);
+                var sequencer = Map.Table?.Sequencer;
                 Map.Offer(view, from);
+                if (view.Sequencer is not null && view.Epoch == Map.Table?.View.Epoch
+                    && (view.Id == 0 || Map.Table.Sequencer != sequencer))
+                    Resume(from, now);
                 break;
             case NodeStatus status:
                 PendingRequests.Answer(status.Id, status);
@@ -127,6 +132,7 @@ internal sealed class ClientCore
         Reads.Lost(route);
         Watches.Lost(route);
         PendingRequests.Lost(route);
+        Map.SeekSuccessorOf(route);
     }
 
     /// <summary>The client logs in to a node again, on a new connection. Of the old one, only the replies to writes
@@ -161,5 +167,16 @@ internal sealed class ClientCore
         Leases.Close();
         Watches.Close(reason);
         PendingRequests.Close(reason);
+    }
+
+    // A node has announced that it serves in a new view, or has named another sequencer. That ends all pauses.
+    private void Resume(NodeRoute? from, long now)
+    {
+        from?.Serves();
+        Writes.Resume();
+        Reads.Resume();
+        Watches.Resume(now);
+        Leases.Sweep(now);
+        Map.Resume();
     }
 }

@@ -52,10 +52,22 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
         return await question.Response.ConfigureAwait(false) as T;
     }
 
-    /// <summary>Asks for a newer view and backs off before the next attempt.</summary>
-    internal Task PauseAsync(CancellationToken cancellation)
+    /// <summary>Asks for a newer view and backs off before the next attempt, until a node announces one.</summary>
+    internal async Task PauseAsync(CancellationToken cancellation)
     {
         map.WantView();
-        return requests.Loop.DelayAsync(Timing.BackoffAfter(++_failures, Random.Shared), cancellation);
+        var pause = TimeSpan.FromMilliseconds(Timing.BackoffAfter(++_failures, Random.Shared));
+        var resumed = new TaskCompletionSource();
+        map.Resumed += Resume;
+        try
+        {
+            await requests.Loop.WaitAsync(resumed.Task, pause, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            map.Resumed -= Resume;
+        }
+
+        void Resume() => resumed.TrySetResult();
     }
 }

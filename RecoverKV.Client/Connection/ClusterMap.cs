@@ -16,6 +16,7 @@ internal sealed class ClusterMap
     private volatile bool _wanted;
     private volatile string? _replaced;
     private long _nextPoll;
+    private long _soughtIn;
 
     // When to ask the contact points; 0 once a node has named a sequencer that responds.
     private long _askContactsAt;
@@ -144,6 +145,21 @@ internal sealed class ClusterMap
         _wanted = true;
         NeedsSweep();
     }
+
+    /// <summary>Asks the other members at once if this node was the sequencer, because a node announces the next view
+    /// only to the clients that it has heard lately. It does so once in an epoch.</summary>
+    internal void SeekSuccessorOf(NodeRoute? lost)
+    {
+        if (_table is not { } table || (table.Sequencer ?? lost) != lost) return;
+        if (Interlocked.Exchange(ref _soughtIn, table.View.Epoch) == table.View.Epoch) return;
+        foreach (var node in table.Nodes)
+            if (node != lost) Ask(node, _clock());
+    }
+
+    /// <summary>Ends the pauses of <see cref="Attempts"/>.</summary>
+    internal event Action? Resumed;
+
+    internal void Resume() => Resumed?.Invoke();
 
     /// <summary>Which node to read from, of those that answer: one that has few reads of this client, as one message
     /// for many costs all processes less, unless enough are <paramref name="waiting"/> for a message to another; else

@@ -112,5 +112,8 @@ internal sealed class NodeRoute
     /// <summary>It said that it may not answer reads now.</summary>
     internal void NotAlive(long now) => Volatile.Write(ref _notAliveUntil, now + Timing.NotAlivePause);
 
+    /// <summary>It may answer them again.</summary>
+    internal void Serves() => Volatile.Write(ref _notAliveUntil, 0);
+
     internal bool AnswersReads(long now) => IsThere && Volatile.Read(ref _notAliveUntil) <= now;
 }

@@ -114,6 +114,18 @@ internal sealed class ReadPipeline
         Send();
     }
 
+    /// <summary>Ends the pauses of refused reads.</summary>
+    internal void Resume()
+    {
+        lock (_gate)
+        {
+            foreach (var read in _open.Values)
+                if (read is { Lane: null, PausedUntil: < long.MaxValue }) EndPause(read);
+        }
+
+        Send();
+    }
+
     /// <summary>Whether nothing waits for a sweep. A batch whose reads were all cancelled still does, because it holds
     /// back later reads until a sweep ends it.</summary>
     internal bool IsIdle
@@ -188,13 +200,17 @@ internal sealed class ReadPipeline
 
     private ReadQueue QueueOf(PendingRead read) => _queues[(int)read.Consistency];
 
+    private void EndPause(PendingRead read)
+    {
+        read.PausedUntil = long.MaxValue;
+        QueueOf(read).New.Enqueue(read);
+    }
+
     private void SweepOpen(PendingRead read, long now)
     {
         if (read.Lane is not { } lane)
         {
-            if (now < read.PausedUntil) return;
-            read.PausedUntil = long.MaxValue;
-            QueueOf(read).New.Enqueue(read);
+            if (now >= read.PausedUntil) EndPause(read);
             return;
         }
 

@@ -119,6 +119,17 @@ internal sealed partial class WatchKeeper
         Send();
     }
 
+    /// <summary>Ends the pauses of refused watches.</summary>
+    internal void Resume(long now)
+    {
+        lock (_gate)
+        {
+            foreach (var watch in _beginning.Where(watch => watch.Node is null).ToList()) Begin(watch, now);
+        }
+
+        Send();
+    }
+
     private void LeaveAll(NodeRoute route)
     {
         if (!_streams.TryGetValue(route, out var stream)) return;

@@ -91,11 +91,20 @@ internal sealed partial class WritePipeline
             {
                 foreach (var write in AllOpen())
                 {
-                    if (write.SentTo != table.Sequencer) SendAgain(write);
+                    if (write.SentTo == table.Sequencer) continue;
+                    _inFlight.Land(write.InFlightBatch);
+                    SendAgain(write);
                 }
             }
         }
 
+        Send();
+    }
+
+    /// <summary>Ends the pause after a refusal.</summary>
+    internal void Resume()
+    {
+        lock (_gate) (_pauseUntil, _refusals) = (0, 0);
         Send();
     }
 
