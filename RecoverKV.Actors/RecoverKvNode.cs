@@ -263,6 +263,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Passes the message of a peer to the replica of a key space.</summary>
     internal void Deliver(PeerEnvelope envelope) => _supervisor.Tell(envelope, ActorRefs.NoSender);
 
+    /// <summary>Notifies that replica that the connections of a node have ended, if that node is a member.</summary>
+    internal void Disconnected(string peer)
+    {
+        if (View?.Nodes.Any(node => node.Node == peer) == true)
+            _supervisor.Tell(new PeerDisconnected(peer), ActorRefs.NoSender);
+    }
+
     /// <summary>Sends a request of the archiver to the replica.</summary>
     /// <exception cref="AskTimeoutException">The replica is not running.</exception>
     internal Task<T> AskAsync<T>(ArchiveFeed.Request request, CancellationToken cancellation) =>

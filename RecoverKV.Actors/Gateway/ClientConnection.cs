@@ -39,6 +39,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private volatile bool _watches;
     private volatile Principal _principal;
     private volatile bool _isLoggingIn;
+    private volatile bool _hasCalled;
 
     // What waited for it when it was looked at last, and since when no less did.
     private long _untaken;
@@ -92,7 +93,8 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     /// <summary>Sends a view that the client has not asked for.</summary>
     internal void Announce(ClusterView view)
     {
-        if (!_gateway.IsNobody()) Tell(view, ActorRefs.NoSender);
+        // Before its first request, a client would take the view for the reply to its login.
+        if (_hasCalled) Tell(view, ActorRefs.NoSender);
     }
 
     /// <summary>How many bytes of answers wait for it.</summary>
@@ -167,6 +169,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
             return;
         }
 
+        _hasCalled = true;
         _watches |= message is WatchRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);

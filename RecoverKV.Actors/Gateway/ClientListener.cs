@@ -22,6 +22,9 @@ internal sealed class ClientListener
     /// next request.</summary>
     private const long Idle = 5_000;
 
+    // A client whose calls wait has sent something within so many milliseconds.
+    private const long Waiting = 500;
+
     // The fronts of other nodes still reach a key space whose clients have used up its connections.
     private const int ForFronts = 64;
 
@@ -44,6 +47,7 @@ internal sealed class ClientListener
         _incoming = new ByteBudget(context.Settings.Memory.NativeRequests);
         _outgoing = new ByteBudget(context.Settings.Memory.NativeResponses);
         context.Membership.Changed += Announce;
+        context.Membership.Resumed += AnnounceToWaiting;
         Errors = new FrontErrors(Logging.GetLogger(system, this).Write);
         Errors.Observe("the check for stalled clients", SweepAsync());
     }
@@ -132,6 +136,14 @@ internal sealed class ClientListener
     private void Announce(ClusterView view)
     {
         foreach (var connection in _connections.Keys) connection.Announce(view);
+    }
+
+    // Thousands of idle connections would keep the strand from the first calls of the view.
+    private void AnnounceToWaiting(ClusterView view)
+    {
+        var since = Environment.TickCount64 - Waiting;
+        foreach (var (connection, _) in _connections)
+            if (connection.HeardAt >= since) connection.Announce(view);
     }
 
     private async Task SweepAsync()

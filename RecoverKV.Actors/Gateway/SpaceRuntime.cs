@@ -1,7 +1,6 @@
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Timers;
 
@@ -21,7 +20,7 @@ namespace RecoverKV.Actors.Gateway;
 /// <param name="IsPlacedByPool">Whether the pool chooses its members, so that its clients manage no nodes.</param>
 /// <param name="LogsClockPauses">Whether it reports a pause of the machine, which all replicas notice.</param>
 internal sealed record SpaceRuntime(
-    Func<NodeSettings, Config> Akka, Action<PeerEnvelope>? Send, ICampaignLimit? Campaigns, TimeSpan Tick,
+    Func<NodeSettings, Config> Akka, Action<PeerEnvelope>? Send, CampaignPlaces? Campaigns, TimeSpan Tick,
     Func<Sequencer, bool> IsIdle, Func<long, long>? DiskShare, (TimeSpan Busy, TimeSpan Idle) DiskChecks,
     bool IsPlacedByPool, bool LogsClockPauses)
 {
@@ -34,7 +33,7 @@ internal sealed record SpaceRuntime(
     /// <summary>That of an additional space, of which a node may have hundreds. A failed node gives them all work at
     /// once, so their ticks leave CPU time for the elections, and a missing member does not keep them awake. Each check
     /// of the disk takes a thread.</summary>
-    public static SpaceRuntime OfAdditional(Action<PeerEnvelope> send, ICampaignLimit campaigns) => new(
+    public static SpaceRuntime OfAdditional(Action<PeerEnvelope> send, CampaignPlaces campaigns) => new(
         AkkaConfig.OfSpace, send, campaigns, TimeSpan.FromMilliseconds(50), IsIdle: sequencer => sequencer.IsQuiet,
         SpaceDisk.For, DiskChecks: (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)),
         IsPlacedByPool: true, LogsClockPauses: false);

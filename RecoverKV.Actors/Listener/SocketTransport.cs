@@ -76,6 +76,7 @@ internal sealed class SocketTransport : Transport
         _acceptor = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
         SilenceDetector.Delays.AddOrUpdate(system.EventStream, _context.Delays);
         _connector = new PeerConnector(_context, PeerConnector.TimeoutOf(config), Reserve);
+        _context.LinksWith = LinksWith;
     }
 
     /// <inheritdoc/>
@@ -189,7 +190,15 @@ internal sealed class SocketTransport : Transport
     {
         if (_links.TryRemove(link, out var peer) && peer is not null)
             _fromPeers.TryRemove(KeyValuePair.Create(peer, link));
-        if (!_ends && _links.All(other => other.Key.Peer != link.Peer)) _ = ReportAsync(new(link.Peer));
+        if (!_ends && LinksWith(link.Peer) == default) _ = ReportAsync(new(link.Peer));
+    }
+
+    private (bool Outgoing, bool Incoming) LinksWith(string peer)
+    {
+        var (outgoing, incoming) = (false, false);
+        foreach (var (link, from) in _links)
+            if (link.Peer == peer) (outgoing, incoming) = (outgoing || from is null, incoming || from is not null);
+        return (outgoing, incoming);
     }
 
     private async Task ReportAsync(PeerDisconnected lost) => (await _context.Gateway.ConfigureAwait(false)).Tell(lost);

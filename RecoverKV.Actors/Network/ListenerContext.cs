@@ -69,6 +69,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>The peers that this node cannot connect to.</summary>
     public UnreachablePeers Unreachable { get; } = new(static () => Environment.TickCount64);
 
+    /// <summary>Which connections the default space has with a peer.</summary>
+    public Func<string, (bool Outgoing, bool Incoming)> LinksWith { get; set; } = static _ => default;
+
     /// <summary>The peers whose release is too old for this node.</summary>
     public OutdatedPeers Outdated { get; } = new();
 

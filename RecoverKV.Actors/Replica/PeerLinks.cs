@@ -16,7 +16,9 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
     private readonly PeerDirectory _directory = ListenerContext.Of(system)?.Peers ?? new(settings.Members);
     private readonly Dictionary<NodeId, IActorRef> _resolved = [];
     private readonly Action<PeerEnvelope>? _send = NodeHost.Of(system).Runtime.Send;
+    private readonly ListenerContext? _context = ListenerContext.Of(system);
     private int _version;
+    private TimeSpan _connectAt;
 
     /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
     public sealed record Restriction(IReadOnlyCollection<NodeId>? Reachable);
@@ -49,6 +51,23 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
         if (!IsOpen(peer)) return;
         if (_send is not null) _send(envelope);
         else To(peer)?.Tell(envelope, ActorRefs.NoSender);
+    }
+
+    /// <summary>Connects a member to the others that seem to be alive, so that no election waits for a handshake.
+    /// Akka.Remote connects only for a message, so they get one that a replica ignores.</summary>
+    public void Connect(ReplicaCore core, TimeSpan now)
+    {
+        if (_send is not null || _context is null || now < _connectAt) return;
+        _connectAt = now + core.Options.HeartbeatInterval;
+        if (!core.View.HasMember(core.Options.Self)) return;
+        foreach (var member in core.View.Members)
+        {
+            if (member == core.Options.Self) continue;
+            var (outgoing, incoming) = _context.LinksWith(member.Node.Name);
+            if (outgoing || !(incoming || core.View.IsInSync(member))) continue;
+            var ignored = new ProbeReply(Epoch.Zero, 0);
+            Send(new PeerEnvelope(core.HeaderTo(member.Node, ignored), ignored));
+        }
     }
 
     /// <summary>The replica that Akka.Remote reaches on a node; null if its address is not known.</summary>

@@ -34,7 +34,8 @@ internal sealed partial class ReplicaActor
         var isHandled = OnProtocol(message) || OnAdmission(message, deferred) || OnClientRequest(message)
             || OnStorage(message) || OnAdministration(message);
         if (!isHandled) Unhandled(message);
-        if (_ticks.IsDueAfter(message, Now)) Tick(Now);
+        var mayCampaign = _host.Runtime.Campaigns?.Note(message, _core.IsForwarding, Now) == true;
+        if (_ticks.IsDueAfter(message, Now) || mayCampaign) Tick(Now);
         CarryOut();
     }
 
@@ -249,7 +250,7 @@ internal sealed partial class ReplicaActor
                 _checkpoints.Ask(request, Sender);
                 break;
             case Inspect:
-                Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle));
+                Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle, _core.IsResting));
                 break;
             default:
                 return false;

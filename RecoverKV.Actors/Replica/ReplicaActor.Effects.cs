@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
@@ -15,6 +16,7 @@ internal sealed partial class ReplicaActor
 {
     private readonly List<Fact> _facts = [];
     private (Epoch Epoch, long Round) _heartbeat;
+    private Epoch _servedIn;
 
     private void CarryOut()
     {
@@ -119,7 +121,9 @@ internal sealed partial class ReplicaActor
         }
 
         effects.Clear();
-        _owner.Progress.Advance(_core, Now);
+        var now = Now;
+        _owner.Progress.Advance(_core, now);
+        _ticks.Schedule(now);
         if (_facts.Count > 0)
         {
             PersistAllAsync(_facts.ToArray(), FactPersisted);
@@ -127,6 +131,15 @@ internal sealed partial class ReplicaActor
         }
 
         _callers.Flush(() => ViewFor(0), _gateway);
+        if (_servedIn != _core.View.Epoch) AnnounceIfServing();
+    }
+
+    // The calls that were refused during the view change continue at this event.
+    private void AnnounceIfServing()
+    {
+        if (!_core.Serves(Now) || _core.Applied < _core.View.FirstUid.Previous) return;
+        _servedIn = _core.View.Epoch;
+        ListenerContext.Of(Context.System)?.Membership.Resume(ViewFor(0));
     }
 
     private PeerFront FrontOf(NodeId node) => _fronts.TryGetValue(node, out var front)

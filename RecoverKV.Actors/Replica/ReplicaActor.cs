@@ -89,8 +89,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     }
 
     /// <summary>How many entries peers have sent to this replica since it started, to fill its gaps (R6), and
-    /// whether its timer has slowed down.</summary>
-    public sealed record Inspection(long FetchedUids, bool IsIdle);
+    /// whether its timer has slowed down or its view rests.</summary>
+    public sealed record Inspection(long FetchedUids, bool IsIdle, bool IsResting);
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
     public ReplicaActor(
@@ -257,6 +257,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core.SetMemoryQuota(quota, allowed);
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
         _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
+        _links.Connect(_core, now);
         _archive?.Tick(now);
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);

@@ -14,7 +14,9 @@ namespace RecoverKV.Actors.Replica;
 /// </summary>
 internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan interval, TimeSpan startedAt)
 {
+    private readonly ITimerScheduler _timers = timers;
     private readonly Ticker _ticker = new(timers, interval, IdleInterval(core.Options), startedAt);
+    private TimeSpan? _dueAt;
 
     /// <inheritdoc cref="Ticker.IsIdle"/>
     public bool IsIdle => _ticker.IsIdle;
@@ -45,6 +47,14 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
         core.Tick(now);
         if (isHostSettled && core.IsResting && !core.IsForwarding) _ticker.Rest(core.RestEndsAt - now);
         else _ticker.Review(now, isHostSettled && core.IsSettled(now));
+    }
+
+    /// <summary>Adds a tick at the moment that the replica waits for, if there is one.</summary>
+    public void Schedule(TimeSpan now)
+    {
+        if (core.TickDueAt is not { } due || due == _dueAt) return;
+        _dueAt = due;
+        _timers.StartSingleTimer(nameof(core.TickDueAt), Ticker.Tick.Instance, Times.Max(due - now, TimeSpan.Zero));
     }
 
     // A settled replica has heard a heartbeat within two intervals, so this leaves one more until its lease ends.

@@ -108,6 +108,9 @@ internal sealed class Backend(NodeStore own)
     /// <summary>The current run of the node; null before the first.</summary>
     public RecoverKvNode? Node => own.Current;
 
+    /// <summary>Completes when the replica next begins to serve in a view; null before the first run.</summary>
+    public Task? Resumption => Node?.Network.Membership.Resumption;
+
     private ViewFacts Facts
     {
         get
@@ -115,6 +118,13 @@ internal sealed class Backend(NodeStore own)
             var view = own.View;
             return _facts is { } facts && ReferenceEquals(facts.View, view) ? facts : _facts = FactsOf(view);
         }
+    }
+
+    /// <summary>Waits before a refused request is sent again, but not beyond a <see cref="Resumption"/>.</summary>
+    public static Task PauseAsync(TimeSpan pause, Task? resumption, CancellationToken cancellation)
+    {
+        var delay = Task.Delay(pause, cancellation);
+        return Task.WhenAny(delay, resumption ?? delay).Unwrap();
     }
 
     /// <summary>The id that etcd's clients know a node by, unless they reserved its address.</summary>
@@ -192,6 +202,7 @@ internal sealed class Backend(NodeStore own)
                 continue;
             }
 
+            var resumption = Resumption;
             var page = await own.Gateway.ScanAsync(principal, request);
             switch (page?.Status)
             {
@@ -203,7 +214,7 @@ internal sealed class Backend(NodeStore own)
                 case ReadStatus.Invalid: throw EtcdErrors.Of(page.Error, page.Text);
             }
 
-            await PauseAsync(since, TimeoutAfter(page?.Status), cancellation);
+            await PauseAsync(since, TimeoutAfter(page?.Status), cancellation, resumption);
         }
     }
 
@@ -214,10 +225,11 @@ internal sealed class Backend(NodeStore own)
         await StartedAsync(cancellation);
         for (var since = Environment.TickCount64; ;)
         {
+            var resumption = Resumption;
             var reply = await own.Gateway.AskAsync(principal, request);
             if (reply is { Status: ReadStatus.Done }) return reply;
             if (reply is { Status: ReadStatus.Invalid }) throw EtcdErrors.Of(reply.Error, reply.Text);
-            await PauseAsync(since, TimeoutAfter(reply?.Status), cancellation);
+            await PauseAsync(since, TimeoutAfter(reply?.Status), cancellation, resumption);
         }
     }
 
@@ -281,13 +293,11 @@ internal sealed class Backend(NodeStore own)
     private static TimeSpan TimeoutAfter(ReadStatus? status) =>
         status == ReadStatus.NotAlive ? ReadTimeout : RequestTimeout;
 
-    private Task PauseAsync(long since, TimeSpan timeout, CancellationToken cancellation)
+    private Task PauseAsync(long since, TimeSpan timeout, CancellationToken cancellation, Task? resumption = null)
     {
         var waited = TimeSpan.FromMilliseconds(Environment.TickCount64 - since);
         if (waited >= timeout) throw Unavailable;
-        // A read that meets a view change can be served after two syncs.
-        var isEarly = timeout == ReadTimeout && waited < 3 * RetryPause;
-        return Task.Delay(isEarly ? RetryPause / 5 : RetryPause, cancellation);
+        return PauseAsync(RetryPause, resumption ?? Resumption, cancellation);
     }
 
     // Headers take the cluster id from the status. A call that began before the node had a view must ask again.

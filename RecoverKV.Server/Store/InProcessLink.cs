@@ -33,6 +33,7 @@ internal sealed class InProcessLink : INodeLink
     {
         _owner = owner;
         _node.MembershipChanged += Deliver;
+        _node.Network.Membership.Resumed += Deliver;
         _ = _node.Completion.ContinueWith(
             _ => Close(), _closed.Token, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
@@ -66,6 +67,7 @@ internal sealed class InProcessLink : INodeLink
         }
 
         _node.MembershipChanged -= Deliver;
+        _node.Network.Membership.Resumed -= Deliver;
         _loop.Post(() => _owner?.Ended(this));
     }
 

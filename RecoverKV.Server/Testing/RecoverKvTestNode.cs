@@ -34,8 +34,8 @@ public sealed class RecoverKvTestNode
     /// <summary>Stops the node gracefully, as SIGTERM stops its process: a sequencer hands over first.</summary>
     public Task StopAsync() => Server.DisposeAsync().AsTask();
 
-    /// <summary>Stops the node without a handover or a checkpoint. The other nodes notice it only by its silence, as
-    /// after a crash.</summary>
+    /// <summary>Stops the node without a handover or a checkpoint. Its connections end, as after a crash of its
+    /// process.</summary>
     public Task KillAsync() => _server?.AbortAsync() ?? Task.CompletedTask;
 
     internal Task EndAsync()

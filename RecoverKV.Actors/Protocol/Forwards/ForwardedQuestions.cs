@@ -7,12 +7,15 @@ namespace RecoverKV.Actors.Protocol.Forwards;
 internal sealed class ForwardedQuestions(ProtocolContext context, ReplicaLog log, SequencerRoute route)
 {
     private readonly Dictionary<long, Question> _open = [];
+    private long _heartbeats;
 
     private sealed class Question(IFrontQuestion call, TimeSpan deadline)
     {
         public IFrontQuestion Call => call;
         public TimeSpan Deadline => deadline;
         public TimeSpan DueAt { get; set; } = Times.Never;
+        public long SentAfter { get; set; }
+        public bool IsRefused { get; set; }
     }
 
     public bool IsIdle => _open.Count == 0;
@@ -27,13 +30,20 @@ internal sealed class ForwardedQuestions(ProtocolContext context, ReplicaLog log
     {
         if (!_open.TryGetValue(reply.Id, out var question)) return;
         if (reply is { Status: not ReadStatus.Done, Error: AccessError.None })
-            question.DueAt = context.Now + context.Options.HeartbeatInterval / 2;
+        {
+            question.IsRefused = true;
+            if (question.SentAfter != _heartbeats) Send(reply.Id, question);
+        }
         else if (_open.Remove(reply.Id)) context.Emit(new Effect.CallEnded(question.Call) { Leases = reply });
     }
 
-    public void ResendAll()
+    /// <summary>A refused request is repeated once for each heartbeat, because those follow each other without a pause
+    /// until a new sequencer may answer.</summary>
+    public void OnHeartbeat(bool isFirst)
     {
-        foreach (var (id, question) in _open) Send(id, question);
+        _heartbeats++;
+        foreach (var (id, question) in _open)
+            if (isFirst || question.IsRefused) Send(id, question);
     }
 
     /// <summary>Time has passed. With a reason, all calls end.</summary>
@@ -55,6 +65,7 @@ internal sealed class ForwardedQuestions(ProtocolContext context, ReplicaLog log
         if (!route.IsOpen) return;
         var call = question.Call;
         question.DueAt = context.Now + log.LeaseTime / 2;
+        (question.SentAfter, question.IsRefused) = (_heartbeats, false);
         route.Send(new Forwarded(call.Principal, new LeaseRequest(id, call.Question, [call.Lease], log.Cluster)));
     }
 }

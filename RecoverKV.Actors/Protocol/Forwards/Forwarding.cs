@@ -49,8 +49,9 @@ internal sealed class Forwarding
     /// <summary>A heartbeat of the accepted view. Its sequencer may lack what was sent in an earlier one.</summary>
     public void OnHeartbeat(Heartbeat heartbeat)
     {
-        var wasOpen = _route.IsOpen;
-        if (!_route.Follow(heartbeat))
+        var (wasOpen, isFirst) = (_route.IsOpen, _route.Follow(heartbeat));
+        _questions.OnHeartbeat(isFirst);
+        if (!isFirst)
         {
             if (!wasOpen) Tick();
             return;
@@ -65,7 +66,6 @@ internal sealed class Forwarding
         }
 
         _outbox.Send();
-        _questions.ResendAll();
     }
 
     public void OnReply(Forwarded reply)

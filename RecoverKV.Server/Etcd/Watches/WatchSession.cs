@@ -357,7 +357,7 @@ internal sealed class WatchSession(
 
     private async Task RetryLaterAsync()
     {
-        await Task.Delay(5 * Backend.RetryPause);
+        await Backend.PauseAsync(5 * Backend.RetryPause, backend.Resumption, default);
         Post(Timer.Retry);
     }
 

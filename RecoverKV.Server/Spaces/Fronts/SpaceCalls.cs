@@ -75,7 +75,9 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         }
 
         var waiting = WaitingCall.Keep(http);
-        for (var end = Environment.TickCount64 + SearchTime; ; await Task.Delay(50, http.RequestAborted))
+        var end = Environment.TickCount64 + SearchTime;
+        // The first retry goes to another node, so it need not wait.
+        for (var retries = 0; ; await Task.Delay(retries++ == 0 ? 0 : 50, http.RequestAborted))
         {
             if (host.Resolve(name) is not { } space)
             {

@@ -116,7 +116,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             var settings = host.Settings.ForSpace(
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
             replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), logger);
-            var runtime = SpaceRuntime.OfAdditional(message => Send(message, settings.Memory.PeerLink), host.Campaigns);
+            var runtime = SpaceRuntime.OfAdditional(
+                message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
             await replica.StartAsync(
                 new NodeHost { Space = replica, Runtime = runtime, ServesEtcd = settings.Etcd.Enabled }, null, stop);
             replica.Node.MembershipChanged += _ => Wakeup.Signal();

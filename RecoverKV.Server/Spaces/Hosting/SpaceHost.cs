@@ -46,7 +46,10 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
             new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
-            _calls.ServeAsync));
+            _calls.ServeAsync)
+        {
+            Disconnected = Disconnected,
+        });
         Catalogue.Changed += _wakeup.Signal;
         _running = Task.Run(() => Task.WhenAll(RunAsync(_stop.Token), Sweeper.RunAsync(_stop.Token)));
     }
@@ -101,6 +104,9 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     public SemaphoreSlim Departures { get; } = new(2 * CampaignLimit.Places);
 
     public CampaignLimit Campaigns { get; } = new();
+
+    /// <summary>The further places of the spaces that have calls.</summary>
+    public CampaignLimit CalledCampaigns { get; } = new();
 
     /// <summary>Why the port of a space is closed on this node.</summary>
     public ConcurrentDictionary<Guid, string> PortProblems { get; } = [];
@@ -195,6 +201,11 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         _stop.Dispose();
     }
 
+    private void Disconnected(string peer)
+    {
+        foreach (var runner in Runners) runner.Replica?.Node.Disconnected(peer);
+    }
+
     // Tells what is kept before the default space has started. It changes no file, and the real load logs any damage.
     private LocalCatalogue ReadStoredCatalogue(NodeSettings settings)
     {
@@ -235,6 +246,9 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         foreach (var id in ended) _runners.TryRemove(id, out _);
         if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
         Sweeper.Wakeup.Signal();
+        var names = Placed.Where(space => space.RunsOn(Self)).SelectMany(space => space.Nodes.Concat(space.Leaving));
+        Member[] peers = [.. names.Except([Self]).Select(Catalogue.Find).OfType<Member>()];
+        if (peers.Length > 0 || _links.IsValueCreated) Links.Keep(peers);
         var hasMoved = catalogue.Nodes.Values.Any(node => node.Version > seen);
         foreach (var runner in Runners)
         {

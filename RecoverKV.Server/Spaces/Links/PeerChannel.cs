@@ -25,8 +25,9 @@ internal enum FrameKind : byte
 /// <param name="peer">The node.</param>
 /// <param name="connect">Opens a connection.</param>
 /// <param name="maxBytes">The most bytes that wait to be sent.</param>
-internal sealed class PeerChannel(
-    Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener, IThreadPoolWorkItem
+/// <param name="ended">Called when an established connection has ended.</param>
+internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes, Action ended)
+    : ILinkListener, IThreadPoolWorkItem
 {
     public const int CallHeader = 1 + sizeof(long);
 
@@ -42,6 +43,20 @@ internal sealed class PeerChannel(
     private bool _isClosed;
 
     public static byte[] Ping { get; } = [(byte)FrameKind.Ping];
+
+    public bool IsConnected => _link is not null;
+
+    /// <summary>Connects without anything to send, which counts as a use.</summary>
+    /// <param name="isPeerUp">Whether the peer is known to run, which ends the pause between attempts.</param>
+    public void Open(bool isPeerUp)
+    {
+        lock (_gate)
+        {
+            _usedAt = Environment.TickCount64;
+            if (isPeerUp) _retryAt = 0;
+            if (_link is null && _waiting is null) TryQueue(Ping, default);
+        }
+    }
 
     public void Send(byte[] head, ReadOnlyMemory<byte> body) => TrySend(head, body);
 
@@ -89,7 +104,11 @@ internal sealed class PeerChannel(
 
     void ILinkListener.StillComing() => Volatile.Write(ref _heardAt, Environment.TickCount64);
 
-    void ILinkListener.Ended() => Fail("the connection was closed");
+    void ILinkListener.Ended()
+    {
+        Fail("the connection was closed");
+        ended();
+    }
 
     void IThreadPoolWorkItem.Execute() => _ = ConnectAsync();
 
@@ -108,10 +127,11 @@ internal sealed class PeerChannel(
 
     private bool TryQueue(byte[] head, ReadOnlyMemory<byte> body)
     {
-        if (_isClosed || _usedAt < _retryAt || _waitingBytes > maxBytes / 2) return false;
+        if (_isClosed || _waitingBytes > maxBytes / 2) return false;
         if (_waiting is null)
         {
-            _waiting = [];
+            if (_usedAt < _retryAt) return false;
+            (_waiting, _retryAt) = ([], _usedAt + RetryPause);
             NodeThreads.Run(this);
         }
 
@@ -146,8 +166,7 @@ internal sealed class PeerChannel(
     {
         lock (_gate)
         {
-            (_link, _waiting, _waitingBytes) = (null, null, 0);
-            (_failure, _retryAt) = (reason, Environment.TickCount64 + RetryPause);
+            (_link, _waiting, _waitingBytes, _failure) = (null, null, 0, reason);
             foreach (var call in _calls.Values) call.TrySetException(new IOException(reason));
         }
     }

@@ -22,12 +22,14 @@ internal sealed class SpaceLinks : IDisposable
 
     private readonly ConcurrentDictionary<(Member Peer, Guid Lane), PeerChannel> _channels = [];
     private readonly ConcurrentDictionary<Incoming, bool> _incoming = [];
+    private readonly HashSet<string> _connected = [];
     private readonly Action<Guid, PeerEnvelope> _deliver;
     private readonly Func<ReadOnlyMemory<byte>, Task<byte[]>> _serve;
     private readonly PeerConnector _connector;
     private readonly ConnectDelays _delays;
     private readonly long _maxBytes;
     private readonly ITimer _sweeps;
+    private volatile Member[] _kept = [];
     private volatile bool _isDisposed;
 
     /// <param name="context">The node's credentials.</param>
@@ -43,9 +45,22 @@ internal sealed class SpaceLinks : IDisposable
         _sweeps = NodeThreads.Time.CreateTimer(_ => Sweep(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
 
+    /// <summary>Called when the last connection with a node has ended. It must not block.</summary>
+    public required Action<string> Disconnected { get; init; }
+
     private static Guid SharedLane => Guid.Empty;
 
     private static Guid CallLane => Guid.AllBitsSet;
+
+    /// <summary>Keeps the shared connections to these nodes open, so that no election waits for a handshake.</summary>
+    public void Keep(Member[] peers)
+    {
+        _kept = peers;
+        OpenKept();
+    }
+
+    /// <summary>Whether the shared connection to a node is open.</summary>
+    public bool IsConnectedTo(Member peer) => _channels.GetValueOrDefault((peer, SharedLane)) is { IsConnected: true };
 
     /// <summary>Sends a message of a space, of which at most so many bytes may wait.</summary>
     public void Send(Member to, Guid space, PeerEnvelope envelope, long maxBytes)
@@ -81,8 +96,10 @@ internal sealed class SpaceLinks : IDisposable
         reader.Trust(ClientLimits.FrameBytesMost + Small);
         var incoming = new Incoming(this, link, from);
         _incoming[incoming] = true;
+        lock (_connected) _connected.Add(from);
         if (_isDisposed) link.Close();
         link.Start(incoming);
+        OpenKept(from, isUp: true);
     }
 
     /// <inheritdoc/>
@@ -95,12 +112,36 @@ internal sealed class SpaceLinks : IDisposable
     }
 
     private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) =>
-        _channels.TryGetValue((to, lane), out var known)
-            ? known
-            : _channels.GetOrAdd((to, lane), new PeerChannel(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes));
+        _channels.GetValueOrDefault((to, lane)) ?? _channels.GetOrAdd((to, lane), NewChannel(to, maxBytes));
+
+    private PeerChannel NewChannel(Member to, long maxBytes) =>
+        new(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes, () => Ended(to.Node.Name));
+
+    private void OpenKept(string? only = null, bool isUp = false)
+    {
+        foreach (var peer in _kept)
+            if (only is null || peer.Node.Name == only) ChannelTo(peer, SharedLane, _maxBytes).Open(isUp);
+    }
+
+    private void Ended(string node)
+    {
+        if (_isDisposed) return;
+        bool isLast;
+        // A node's connections end together, and the spaces are notified once.
+        lock (_connected)
+        {
+            isLast = !_incoming.Any(entry => entry.Key.From == node)
+                && !_channels.Any(entry => entry.Key.Peer.Node.Name == node && entry.Value.IsConnected)
+                && _connected.Remove(node);
+        }
+
+        if (isLast) Disconnected(node);
+        OpenKept(node);
+    }
 
     private void Sweep()
     {
+        OpenKept();
         var (now, extra) = (Environment.TickCount64, (long)_delays.Longest.TotalMilliseconds);
         foreach (var (key, channel) in _channels)
         {
@@ -116,6 +157,8 @@ internal sealed class SpaceLinks : IDisposable
     private sealed class Incoming(SpaceLinks links, FrameLink link, string from) : ILinkListener
     {
         public FrameLink Link => link;
+
+        public string From => from;
 
         public long AnsweredAt { get; private set; } = Environment.TickCount64;
 
@@ -134,7 +177,11 @@ internal sealed class SpaceLinks : IDisposable
             link.Write(PeerChannel.Ping);
         }
 
-        public void Ended() => links._incoming.TryRemove(this, out _);
+        public void Ended()
+        {
+            links._incoming.TryRemove(this, out _);
+            links.Ended(from);
+        }
 
         private async Task RespondAsync(byte[] frame)
         {

@@ -108,6 +108,19 @@ public sealed class ForwardingSpec
         Assert.Equal("the sequencer did not respond in time", Ends(effects).Single().Failure);
     }
 
+    [Fact]
+    public void A_refused_keep_alive_is_repeated_once_for_each_heartbeat()
+    {
+        Hear();
+        var sent = (Forwarded)Submit(new KeepAlive()).SentTo(1).OfType<Forward>().Single().Request;
+        var reply = new LeaseReply(((LeaseRequest)sent.Message).Id, ReadStatus.NotAlive, []);
+        var refusal = new ForwardReply(E(1), new Forwarded(Principal.Anonymous, reply));
+
+        Effect[][] steps = [_kit.Receive(1, refusal), Hear(), Hear(), _kit.Receive(1, refusal)];
+
+        Assert.Equal([0, 1, 0, 1], steps.Select(effects => effects.SentTo(1).OfType<Forward>().Count()));
+    }
+
     private static Effect.CallEnded[] Ends(Effect[] effects) => [.. effects.OfType<Effect.CallEnded>()];
 
     private static WriteRequest[] Sent(Effect[] effects) =>

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
@@ -8,6 +10,7 @@ internal sealed class Relay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, Ports.Next());
     private readonly CancellationTokenSource _end = new();
+    private readonly ConcurrentDictionary<TcpClient, string> _handshakes = [];
     private readonly int _target;
     private volatile Route _route = new();
     private int _connections;
@@ -26,6 +29,15 @@ internal sealed class Relay : IAsyncDisposable
 
     /// <summary>Returns the route of all connections that are made from now on.</summary>
     public Route NewRoute() => _route = new Route();
+
+    /// <summary>Resets the connections whose handshake contains this text, and returns whether there were
+    /// any.</summary>
+    public bool Reset(string text = "")
+    {
+        var found = _handshakes.Where(entry => entry.Value.Contains(text, StringComparison.Ordinal)).ToList();
+        foreach (var (client, _) in found) client.Client?.Close(timeout: 0);
+        return found.Count > 0;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -61,6 +73,8 @@ internal sealed class Relay : IAsyncDisposable
             // The node is down, or the spec is over.
         }
 
+        _handshakes.TryRemove(outer, out _);
+        _handshakes.TryRemove(inner, out _);
         Interlocked.Decrement(ref _connections);
     }
 
@@ -71,6 +85,7 @@ internal sealed class Relay : IAsyncDisposable
         {
             while (await from.GetStream().ReadAsync(buffer, _end.Token) is > 0 and var count)
             {
+                if (!_handshakes.ContainsKey(from)) _handshakes[from] = Encoding.Latin1.GetString(buffer, 0, count);
                 await route.PassAsync(buffer.AsMemory(0, count)).WaitAsync(_end.Token);
                 await to.GetStream().WriteAsync(buffer.AsMemory(0, count), _end.Token);
             }

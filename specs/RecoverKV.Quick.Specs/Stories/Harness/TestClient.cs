@@ -56,11 +56,7 @@ internal sealed class TestClient(TlsOptions? tls)
                 ? _idleByRun.GetOrAdd(run, _ => [])
                 : null;
             if (idle is null || !idle.TryTake(out var connection) || connection.HasEnded)
-            {
-                connection = new Connection(await ClientCall.Run(
-                    () => Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _loop, tls)));
-                connection.Link.Start(connection);
-            }
+                connection = await ConnectAsync(node);
 
             connection.Link.Write([(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)], message);
             T? answer = null;
@@ -80,7 +76,31 @@ internal sealed class TestClient(TlsOptions? tls)
         }
     }
 
+    /// <summary>Keeps asking for a node's status on one connection, until a view arrives unasked.</summary>
+    public async Task<ClusterView?> AnnouncementAsync(TestNode node, TaskCompletionSource connected)
+    {
+        var connection = await ConnectAsync(node);
+        var (request, view) = (new NodeStatusRequest(NextId()), (ClusterView?)null);
+        await Poll.TryUntilAsync(async () =>
+        {
+            connection.Link.Write(ClientCodec.Head(request), ClientCodec.Encode(request).Memory);
+            view = await connection.NextAsync<object>() as ClusterView;
+            connected.TrySetResult();
+            return view is not null;
+        });
+        connection.Link.Close();
+        return view;
+    }
+
     public long NextId() => Interlocked.Increment(ref _lastId);
+
+    private async Task<Connection> ConnectAsync(TestNode node)
+    {
+        var connection = new Connection(await ClientCall.Run(
+            () => Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _loop, tls)));
+        connection.Link.Start(connection);
+        return connection;
+    }
 
     private sealed class Connection(FrameLink link) : ILinkListener
     {
