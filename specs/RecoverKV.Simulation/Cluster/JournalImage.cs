@@ -11,7 +11,8 @@ internal sealed class JournalImage
 {
     public readonly record struct Entry(Epoch Epoch, WriteRequest Request);
 
-    private readonly Dictionary<long, Entry> _entries = [];
+    // By uid.
+    private readonly List<Entry?> _entries = [];
 
     public Epoch Promised { get; private set; }
 
@@ -28,13 +29,13 @@ internal sealed class JournalImage
     /// <summary>R10: the replica took the state at a uid from a peer.</summary>
     public void Install(long at, IReadOnlyList<Entry> entries)
     {
-        for (var uid = 1; uid <= at; uid++) _entries[uid] = entries[uid - 1];
+        for (var uid = 1; uid <= at; uid++) Set(uid, entries[uid - 1]);
         _installed = Math.Max(_installed, at);
         Committed = Math.Max(Committed, at);
-        while (_entries.ContainsKey(Contiguous + 1)) Contiguous++;
+        while (At(Contiguous + 1) is not null) Contiguous++;
     }
 
-    public Entry? At(long uid) => _entries.TryGetValue(uid, out var entry) ? entry : null;
+    public Entry? At(long uid) => uid < _entries.Count ? _entries[(int)uid] : null;
 
     public void Apply(Fact fact)
     {
@@ -55,15 +56,21 @@ internal sealed class JournalImage
             case EntriesAppended appended:
                 for (var i = 0; i < appended.Batch.Requests.Count; i++)
                 {
-                    _entries.TryAdd(appended.Batch.First.Value + i,
-                        new Entry(appended.Batch.Epoch, appended.Batch.Requests[i]));
+                    var uid = appended.Batch.First.Value + i;
+                    if (At(uid) is null) Set(uid, new Entry(appended.Batch.Epoch, appended.Batch.Requests[i]));
                 }
 
                 Committed = Math.Max(Committed, appended.Committed.Value);
                 break;
         }
 
-        while (_entries.ContainsKey(Contiguous + 1)) Contiguous++;
+        while (At(Contiguous + 1) is not null) Contiguous++;
+    }
+
+    private void Set(long uid, Entry? entry)
+    {
+        while (_entries.Count <= uid) _entries.Add(null);
+        _entries[(int)uid] = entry;
     }
 
     private void Drop(UidRange[] ranges)
@@ -72,7 +79,9 @@ internal sealed class JournalImage
         {
             for (var uid = Math.Max(range.First.Value, _installed + 1); uid <= range.Last.Value; uid++)
             {
-                if (_entries.Remove(uid)) Contiguous = Math.Min(Contiguous, uid - 1);
+                if (At(uid) is null) continue;
+                Set(uid, null);
+                Contiguous = Math.Min(Contiguous, uid - 1);
             }
         }
     }

@@ -178,7 +178,7 @@ internal sealed class SimulatedNode
             if (IsDiskFull) core.DiskRoom(Clock, Full);
         });
         new Checkpointing(_cluster, this, _random.Fork()).Plan();
-        Tick(life);
+        StartTicks(life);
     }
 
     /// <summary>The process is gone, at once.</summary>
@@ -254,16 +254,12 @@ internal sealed class SimulatedNode
     public void Input(Action<ReplicaCore> input)
     {
         if (!IsUp) return;
-        if (IsPaused) _inbox.Enqueue(() => Step(input));
+        if (IsPaused) AfterPause(Step, input);
         else Step(input);
     }
 
-    /// <summary>Runs the action now, or when the pause is over.</summary>
-    public void WhenRunning(Action action)
-    {
-        if (IsPaused) _inbox.Enqueue(action);
-        else action();
-    }
+    /// <summary>Takes the step when the pause is over.</summary>
+    public void AfterPause<T>(Action<T> step, T input) => _inbox.Enqueue(() => step(input));
 
     /// <summary>Within an input: passes a write on as the gateway does.</summary>
     public void Submit(Attempt attempt)
@@ -297,11 +293,17 @@ internal sealed class SimulatedNode
         if (answer is Effect.AnswerWrite write) _cluster.Network.Send(() => call.Answered?.Invoke(write.Answer));
     }
 
-    private void Tick(int life)
+    private void StartTicks(int life)
     {
-        if (life != _life) return;
-        if (!IsPaused) Step(core => core.Tick(Clock));
-        _cluster.Scheduler.After(TickInterval, () => Tick(life));
+        Action<ReplicaCore> input = core => core.Tick(Clock);
+        Action? tick = null;
+        tick = () =>
+        {
+            if (life != _life) return;
+            if (!IsPaused) Step(input);
+            _cluster.Scheduler.After(TickInterval, tick!);
+        };
+        tick();
     }
 
     private void Step(Action<ReplicaCore> input)
@@ -364,26 +366,26 @@ internal sealed class SimulatedNode
                 // The simulated network delivers by name.
                 break;
             case Effect.ApplyMore:
-                After(() => Input(next => next.ApplyMore(Clock)));
+                After(Input, (ReplicaCore next) => next.ApplyMore(Clock));
                 break;
             case Effect.ServeFromJournal serve:
                 Serve(serve);
                 break;
             case Effect.Forget forget:
                 // It takes its time, and a crash may come before.
-                After(() => _cluster.Statistics.Forgotten += Disk.Forget(forget.Before));
+                After(before => _cluster.Statistics.Forgotten += Disk.Forget(before), forget.Before);
                 break;
             case Effect.ServeState serve:
-                After(() => Serve(serve));
+                After(Serve, serve);
                 break;
             case Effect.TakeState take:
-                After(() => Take(take));
+                After(Take, take);
                 break;
             case Effect.DropState:
                 Disk.Incoming = null;
                 break;
             case Effect.InstallState install:
-                After(() => Install(install));
+                After(Install, install);
                 break;
             case Effect.AnswerWrite { Caller: Attempt attempt, Answer: var answer }:
                 Answer(attempt, answer);
@@ -446,12 +448,12 @@ internal sealed class SimulatedNode
     }
 
     // Nothing, if the process is gone by then.
-    private void After(Action action)
+    private void After<T>(Action<T> action, T argument)
     {
         var life = _life;
         _cluster.Scheduler.After(_random.Between(TimeSpan.Zero, _cluster.Scenario.MaxDiskDelay), () =>
         {
-            if (life == _life) action();
+            if (life == _life) action(argument);
         });
     }
 

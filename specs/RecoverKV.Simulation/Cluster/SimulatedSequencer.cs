@@ -102,7 +102,9 @@ internal sealed class SimulatedSequencer
 
     private void Input(Action<Sequencer> input)
     {
-        if (IsProcessUp) _node.WhenRunning(() => Step(input));
+        if (!IsProcessUp) return;
+        if (_node.IsPaused) _node.AfterPause(Step, input);
+        else Step(input);
     }
 
     private void Step(Action<Sequencer> input)

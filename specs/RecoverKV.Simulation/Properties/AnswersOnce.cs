@@ -61,26 +61,26 @@ internal sealed class AnswersOnce(SimulatedCluster cluster, AnsweredUids answere
     private void Compare(SimulatedNode node, Attempt attempt, WriteAnswer answer)
     {
         var request = attempt.Request!;
-        var words = $"{node.Id} answers {Words.Of(answer)}";
-        Hold(answer.Uid >= 1 && answer.Uid <= Cluster.Committed.Top, $"{words}, which nobody committed");
+        string Told() => $"{node.Id} answers {Words.Of(answer)}";
+        Hold(answer.Uid >= 1 && answer.Uid <= Cluster.Committed.Top, $"{Told()}, which nobody committed");
         Hold(answer.Uid > attempt.Operation.Floor,
-            $"{words}, but uid {attempt.Operation.Floor} had been answered before it was sent");
+            $"{Told()}, but uid {attempt.Operation.Floor} had been answered before it was sent");
         if (request.Session == 0)
         {
             var opening = Cluster.Committed.At(answer.Uid).Request;
-            Hold(opening.Session == 0 && opening.Number == request.Number, $"{words}, which opens another session");
+            Hold(opening.Session == 0 && opening.Number == request.Number, $"{Told()}, which opens another session");
             return;
         }
 
         var result = Cluster.Committed.ResultOf(request.Session, request.Number);
-        if (result is null) throw Broken($"{words}, but the log does not execute it");
+        if (result is null) throw Broken($"{Told()}, but the log does not execute it");
         Hold(!answer.PreviousOmitted || request.ReturnPrevious && !result.IsPreviousKept,
-            $"{words} without the versions before it, which are kept");
+            $"{Told()} without the versions before it, which are kept");
         var plain = result.Plain;
         Hold((answer.Uid, answer.Status, answer.Revision) == (result.Uid, plain.Status, plain.Revision),
-            $"{words} revision {answer.Revision}, the log {plain.Status} uid {result.Uid} revision {plain.Revision}");
+            $"{Told()} revision {answer.Revision}, the log {plain.Status} uid {result.Uid} revision {plain.Revision}");
         var expected = request.ReturnPrevious && !answer.PreviousOmitted ? plain.Previous : [];
         Hold(answer.Previous.Length == expected.Length && Values.Same(expected, answer.Previous),
-            $"{words}, but its keys had {string.Join(' ', plain.Previous.Select(p => p is null ? "-" : $"{p.Uid}"))}");
+            $"{Told()}, but its keys had {string.Join(' ', plain.Previous.Select(p => p is null ? "-" : $"{p.Uid}"))}");
     }
 }

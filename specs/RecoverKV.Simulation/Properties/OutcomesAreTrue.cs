@@ -16,19 +16,19 @@ internal sealed class OutcomesAreTrue(SimulatedCluster cluster) : Property(clust
         if (attempt.Request!.Command is not Transaction transaction || answer.Status != WriteStatus.Done) return;
         var plain = Cluster.Committed.ResultOf(answer.Session, answer.Number)!.Plain.Outcome!;
         var told = answer.Transaction;
-        var words = $"{node.Id} tells of the transaction {Words.Of(attempt.Request)} at uid {answer.Uid}";
-        Hold(told?.Succeeded == plain.Succeeded, $"{words} that it went the other way");
+        string Told() => $"{node.Id} tells of the transaction {Words.Of(attempt.Request)} at uid {answer.Uid}";
+        Hold(told?.Succeeded == plain.Succeeded, $"{Told()} that it went the other way");
         if (told!.IsOmitted)
         {
             var compacted = Cluster.Committed.PointAt(node.Core!.Applied.Value).Compacted;
             var before = Cluster.Committed.PointAt(answer.Uid - 1).Revision;
             Hold(Math.Min(before, Oldest(transaction)) < compacted,
-                $"{words} without what it did, which revision {before} has; {compacted} is the first");
+                $"{Told()} without what it did, which revision {before} has; {compacted} is the first");
             return;
         }
 
         _room = Cluster.Scenario.Options.AnswerBytes;
-        Hold(Same(told, plain), $"{words} something else:\n{Words.Of(told)}\nwhere the log has\n{Words.Of(plain)}");
+        Hold(Same(told, plain), $"{Told()} something else:\n{Words.Of(told)}\nwhere the log has\n{Words.Of(plain)}");
     }
 
     /// <summary>The oldest revision that it may read.</summary>
