@@ -76,4 +76,7 @@ public enum Faults
     /// <summary>Operators add, remove and replace nodes, and crashes and partitions hit the steps of each
     /// change.</summary>
     Membership = 4194304,
+
+    /// <summary>Connections between running nodes end, once or repeatedly.</summary>
+    Reset = 8388608,
 }

@@ -74,9 +74,14 @@ internal static class MutationSearch
         InjectedBugs.ForwardedTwice,
         InjectedBugs.ForwardedNotAwaited,
         InjectedBugs.ForwardedAsOther,
-        InjectedBugs.LongLeaseNotAwaited,
         InjectedBugs.CampaignTimeFixed,
         InjectedBugs.PatienceFixed,
+        InjectedBugs.LeaseForgottenInRestart,
+        InjectedBugs.MinorityGrantsLease,
+        InjectedBugs.RivalIgnored,
+        InjectedBugs.DisconnectionIgnored,
+        InjectedBugs.HeardSequencerDeposed,
+        InjectedBugs.ResetsTrusted,
     ];
 
     /// <returns>Null if no seed meets it.</returns>
@@ -145,6 +150,12 @@ internal static class MutationSearch
         InjectedBugs.LeaseTimeStretched => run.LastingDelays.Pause > run.Options.Lease,
         InjectedBugs.CampaignTimeFixed => run.LastingDelays.Sync > run.Options.Lease,
         InjectedBugs.PatienceFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
+        InjectedBugs.LeaseForgottenInRestart =>
+            IsFrequent(Faults.Reset, run) && run.MajorityReaders < 1 && run.Options.ShortLease >= run.Options.Lease / 2,
+        InjectedBugs.RivalIgnored => run.Drill == Drill.Rivals,
+        InjectedBugs.DisconnectionIgnored => run.Drill == Drill.Crash,
+        InjectedBugs.HeardSequencerDeposed => run.Drill == Drill.BadLink,
+        InjectedBugs.ResetsTrusted => run.Drill == Drill.Resets,
         _ => true,
     };
 

@@ -24,7 +24,10 @@ public sealed record Scenario
 
     /// <summary>Whether some processes are configured to use only long leases and never rest, or confirm no
     /// reads, as those of 0.4.0.</summary>
-    public bool HasOlderNodes => new Prng(Seed ^ 0x01DE).Chance(0.2);
+    public bool HasOlderNodes { get; init; }
+
+    /// <summary>The drill that follows the run.</summary>
+    internal Drill Drill => new Prng(Seed ^ 0xD210).Pick(Enum.GetValues<Drill>());
 
     /// <summary>The chance that a process takes no read leases.</summary>
     public double MajorityReaders { get; init; }
@@ -159,9 +162,10 @@ public sealed record Scenario
     // themselves.
     private static Faults DrawFaults(Prng random, ulong seed)
     {
-        var kinds = Enum.GetValues<Faults>().Where(f => f is not (Faults.None or Faults.Handover or Faults.Membership))
-            .ToList();
+        var kinds = Enum.GetValues<Faults>()
+            .Where(f => f is not (Faults.None or Faults.Handover or Faults.Membership or Faults.Reset)).ToList();
         var drawn = random.Sample(kinds, random.OneOf(1, 2, 3, 4, 6, kinds.Count)).Aggregate((a, b) => a | b);
+        if (new Prng(seed ^ 0x2E5E).Chance(0.4)) drawn |= Faults.Reset;
         if (seed % 16 == 14) drawn |= Faults.Handover;
         if (seed % 16 is 3 or 14) return (drawn & ~Faults.OtherFolder) | Faults.Membership;
         return new Prng(seed ^ 0x15C7).Below(16) switch
@@ -235,6 +239,7 @@ public sealed record Scenario
             MaxMailboxDelay = maxDelay * new Prng(seed ^ 0x3A11).OneOf(0, 0.01, 0.01, 0.1, 0.5),
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
             MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 0, 0, 0, 0.5, 1, 1),
+            HasOlderNodes = new Prng(seed ^ 0x01DE).Chance(0.2),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),
             Options = new ProtocolOptions

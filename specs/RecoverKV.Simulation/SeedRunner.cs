@@ -26,17 +26,23 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null)
     {
         var cluster = new SimulatedCluster(scenario, mutations, trace);
+        var statistics = cluster.Statistics;
         ViolationException? violation = null;
         try
         {
             cluster.Run();
+            var hash = cluster.Trace.Hash;
+            cluster = new SimulatedCluster(DrillRun.After(scenario), mutations, trace);
+            cluster.Trace.Mix(hash);
+            trace?.WriteLine(cluster.Scenario);
+            new DrillRun(cluster).Run();
         }
         catch (ViolationException e)
         {
             violation = e;
         }
 
-        return new SeedResult(scenario.Seed, violation, cluster.Trace.Hash, cluster.Statistics,
+        return new SeedResult(scenario.Seed, violation, cluster.Trace.Hash, statistics,
             violation is null ? [] : [.. cluster.Trace.Last()]);
     }
 

@@ -24,7 +24,7 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
     public void Run()
     {
         if (cluster.Scenario.Faults.HasFlag(Faults.Pause) && random.Chance(0.3)) PauseMajority();
-        Wait(_options.Lease * random.OneOf(0, random.Unit(), 3 * random.Unit()));
+        cluster.RunFor(_options.Lease * random.OneOf(0, random.Unit(), 3 * random.Unit()));
         var victim = cluster.Find(cluster.ActiveView.Sequencer) ?? random.Pick(cluster.Nodes);
         SimulatedNode[] others = [.. cluster.Nodes.Where(node => node != victim)];
         cluster.Trace.Add(cluster.Scheduler.Now, "fail-over", victim.Id.Name);
@@ -33,6 +33,7 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
             Array.ForEach(others, node => node.Disk.Stall(8 * _options.Lease));
         // Late copies of its heartbeats would be a fault that goes on.
         foreach (var other in others) cluster.Network.Cut(victim.Index, other.Index);
+        if (random.Chance(0.5)) Array.ForEach(others, node => node.Disconnect(victim));
         var hasServed = Serves(others);
         cluster.Network.MendAll();
         victim.Start();
@@ -44,9 +45,9 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
         var followers = cluster.Nodes.Where(node => node.Id != cluster.ActiveView.Sequencer).ToList();
         for (var pauses = random.Between(2, 3); pauses > 0; pauses--)
         {
-            Wait(_options.Lease * random.Unit());
+            cluster.RunFor(_options.Lease * random.Unit());
             followers.ForEach(node => node.Pause(8 * _options.Lease));
-            Wait(8 * _options.Lease);
+            cluster.RunFor(8 * _options.Lease);
         }
     }
 
@@ -59,7 +60,7 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
         {
             if (!isMajority(nodes)) return false;
             probe.Try(nodes);
-            Wait(Slice);
+            cluster.RunFor(Slice);
             var now = cluster.Scheduler.Now;
             if (progress != Progress(nodes))
                 (progress, catchesUpUntil) = (Progress(nodes), now + cluster.Scenario.PartTime);
@@ -76,11 +77,4 @@ internal sealed class FailOver(SimulatedCluster cluster, Prng random, Func<Simul
 
     private long Progress(SimulatedNode[] nodes) =>
         cluster.Committed.Top + nodes.Sum(node => node.Core?.FetchedUids ?? 0);
-
-    private void Wait(TimeSpan time)
-    {
-        // The dead node may have been the only source of events.
-        cluster.Scheduler.After(time, () => { });
-        cluster.RunUntil(cluster.Scheduler.Now + time);
-    }
 }

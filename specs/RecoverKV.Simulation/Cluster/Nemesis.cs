@@ -85,6 +85,9 @@ internal sealed partial class Nemesis
             case Faults.PartialCut:
                 CutOneLink();
                 break;
+            case Faults.Reset when _cluster.Nodes.Length > 1:
+                ResetConnections(node);
+                break;
             case Faults.LossyTimes:
                 Count(kind, "loss");
                 _cluster.Network.Loss = _random.Between(0.1, 0.6);

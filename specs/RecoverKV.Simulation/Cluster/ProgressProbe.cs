@@ -10,6 +10,9 @@ internal sealed class ProgressProbe(SimulatedCluster cluster, Prng random) : Sim
     private ClientOperation? _operation;
     private TimeSpan _nextAt;
 
+    /// <summary>The time between attempts.</summary>
+    public TimeSpan Interval { get; init; } = cluster.Scenario.Options.ResendInterval;
+
     /// <summary>How often a write and the read after it have succeeded.</summary>
     public int Successes { get; private set; }
 
@@ -25,7 +28,7 @@ internal sealed class ProgressProbe(SimulatedCluster cluster, Prng random) : Sim
     public void Try(SimulatedNode[] readers)
     {
         if (cluster.Scheduler.Now < _nextAt) return;
-        _nextAt = cluster.Scheduler.Now + cluster.Scenario.Options.ResendInterval;
+        _nextAt = cluster.Scheduler.Now + Interval;
         var operation = _operation ??= new ClientOperation(this, cluster.Scheduler.Now, cluster.Scheduler.Steps)
         {
             Request = WriteRequestCodec.Create(0, (long)(random.Next() >> 1) | 1, 0, []),

@@ -52,6 +52,9 @@ internal sealed class SimulatedCluster
     /// <summary>The highest epoch that any node has promised.</summary>
     public Epoch HighestPromise { get; private set; }
 
+    /// <summary>R8: whether a sequencer has handed over because it found itself slow.</summary>
+    public bool HasSlowHandover { get; private set; }
+
     /// <summary>The members of the active view.</summary>
     public SimulatedNode[] Members => ActiveView.Roster is null
         ? Nodes[..Scenario.Nodes]
@@ -97,6 +100,28 @@ internal sealed class SimulatedCluster
         while (Scheduler.Now < time) Scheduler.Step();
     }
 
+    public void RunFor(TimeSpan time)
+    {
+        // A dead node may have been the only source of events.
+        Scheduler.After(time, () => { });
+        RunUntil(Scheduler.Now + time);
+    }
+
+    /// <summary>Ends the connections between the nodes and the peers. Both sides notice it.</summary>
+    public void ResetConnections(SimulatedNode[] nodes, SimulatedNode[] peers, TimeSpan outage)
+    {
+        foreach (var node in Nodes)
+        {
+            foreach (var peer in Nodes.Where(peer => IsReset(node, peer) || IsReset(peer, node)))
+            {
+                Network.Close(node.Index, peer.Index, outage);
+                node.Disconnect(peer);
+            }
+        }
+
+        bool IsReset(SimulatedNode from, SimulatedNode to) => from != to && nodes.Contains(from) && peers.Contains(to);
+    }
+
     public SimulatedNode? Find(NodeId node) => Array.Find(Nodes, other => other.Id == node);
 
     /// <summary>The node that a client tries next: mostly a member, but it may know no better than any other.</summary>
@@ -117,6 +142,7 @@ internal sealed class SimulatedCluster
         if (Find(header.To) is not { } receiver) return;
         if (receiver == from) throw new ViolationException("Messages go to others", $"{from.Id}: {message}");
         if (Scenario.Padding > 0) CheckSize(new PeerEnvelope(header, message));
+        HasSlowHandover |= message is Handover { Slow: true };
         var isSpent = false;
         Network.Send(from.Index, receiver.Index, () =>
         {

@@ -6,6 +6,7 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
     private readonly Dictionary<(int From, int To), int> _cuts = [];
     private readonly Dictionary<(int From, int To), List<Action>> _held = [];
     private readonly (TimeSpan Delay, double Loss)[] _links = new (TimeSpan, double)[scenario.Machines];
+    private readonly TimeSpan[,] _closedUntil = new TimeSpan[scenario.Machines, scenario.Machines];
 
     /// <summary>Share of messages lost now.</summary>
     public double Loss { get; set; } = scenario.Loss;
@@ -28,12 +29,17 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
         _cuts.Clear();
         _held.Clear();
         Array.Clear(_links);
+        Array.Clear(_closedUntil);
     }
 
     /// <summary>Gives all links between this node and the others a further delay and loss.</summary>
     public void Degrade(int node, TimeSpan delay, double loss) => _links[node] = (delay, loss);
 
-    public bool IsCut(int from, int to) => _cuts.ContainsKey((from, to));
+    /// <summary>No message passes between the two nodes until they have connected again.</summary>
+    public void Close(int one, int other, TimeSpan outage) =>
+        _closedUntil[one, other] = _closedUntil[other, one] = scheduler.Now + outage;
+
+    public bool IsCut(int from, int to) => scheduler.Now < _closedUntil[from, to] || _cuts.ContainsKey((from, to));
 
     /// <summary>What is sent from now on is stuck in a connection that nobody reads.</summary>
     public void Hold(int from, int to) => _held[(from, to)] = [];

@@ -18,6 +18,7 @@ internal sealed class SimulatedNode
     private TimeSpan? _clockStoppedAt;
     private TimeSpan _pausedUntil;
     private TimeSpan _endedAt;
+    private TimeSpan _tickDueAt;
     private int _life;
     private Guid _store;
     private bool _isSuccessor;
@@ -197,6 +198,13 @@ internal sealed class SimulatedNode
             _cluster.Network.Send(Index, peer.Index, () => peer.Input(core => core.Disconnected(peer.Clock, Id)));
     }
 
+    /// <summary>Its connections to the peer end, which it notices after the delay of a message.</summary>
+    public void Disconnect(SimulatedNode peer) => _cluster.Scheduler.After(_cluster.Network.Delay(), () => Input(core =>
+    {
+        _cluster.Trace.Add(_cluster.Scheduler.Now, "closed", Id.Name, peer.Id.Name);
+        core.Disconnected(Clock, peer.Id);
+    }));
+
     /// <summary>The data folder is lost; the node starts over as another member.</summary>
     public void Wipe()
     {
@@ -306,6 +314,11 @@ internal sealed class SimulatedNode
         tick();
     }
 
+    private void TickAt(TimeSpan due) => _cluster.Scheduler.After((due - Clock) / _rate + TimeSpan.FromTicks(2), () =>
+    {
+        if (!IsPaused && Core?.TickDueAt == due) Step(core => core.Tick(Clock));
+    });
+
     private void Step(Action<ReplicaCore> input)
     {
         if (Core is not { } core) return;
@@ -332,6 +345,7 @@ internal sealed class SimulatedNode
         if (!IsForeign) _cluster.Observe(this, core, effects);
         if (!IsForeign) foreach (var property in _cluster.Properties) property.AfterStep(this, core);
         _cluster.Trace.Mix((ulong)core.Applied.Value);
+        if (core.TickDueAt is { } due && due != _tickDueAt) TickAt(_tickDueAt = due);
         foreach (var effect in effects) CarryOut(core, effect);
     }
 

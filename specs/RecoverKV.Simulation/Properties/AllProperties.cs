@@ -18,7 +18,7 @@ internal static class AllProperties
             new MembersChangeJointly(cluster),
             new CommittedIsNeverDropped(cluster),
             new InSyncHoldsCommitted(cluster),
-            new LeasesEndBeforeOthersCommit(cluster),
+            new ReadLeasesEndWithTheirView(cluster),
             new ReplayGivesTheState(cluster),
             new EqualUidsEqualStates(cluster),
             new QuotaIsKept(cluster),

@@ -1,0 +1,17 @@
+namespace RecoverKV.Simulation;
+
+/// <summary>The single fault of a calm cluster; see <see cref="Cluster.DrillRun"/>.</summary>
+internal enum Drill
+{
+    /// <summary>A process dies, and its connections end.</summary>
+    Crash,
+
+    /// <summary>The sequencer falls silent, and a common pause makes all followers candidates at once.</summary>
+    Rivals,
+
+    /// <summary>The connections of one follower are reset again and again.</summary>
+    BadLink,
+
+    /// <summary>The connections of the sequencer, or of all nodes, are reset every second.</summary>
+    Resets,
+}
