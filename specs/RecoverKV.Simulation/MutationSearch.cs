@@ -94,10 +94,20 @@ internal static class MutationSearch
             return null;
         var found = seeds[runs - 1];
         return new FoundMistake(mistake, found, runs, violation.Property, Run(found, InjectedBugs.None), watch.Elapsed);
+
+        ViolationException? Run(int seed, InjectedBugs bug) =>
+            SeedRunner.RunOne(Scenario.Draw((ulong)seed) with { Drill = DrillFor(mistake) }, bug).Violation;
     }
 
-    private static ViolationException? Run(int seed, InjectedBugs mistake) =>
-        SeedRunner.RunOne(Scenario.Draw((ulong)seed), mistake).Violation;
+    // A drill must not find a bug of safety by the time that it costs.
+    private static Drill? DrillFor(InjectedBugs bug) => bug switch
+    {
+        InjectedBugs.RivalIgnored => Drill.Rivals,
+        InjectedBugs.DisconnectionIgnored => Drill.Crash,
+        InjectedBugs.HeardSequencerDeposed => Drill.BadLink,
+        InjectedBugs.ResetsTrusted => Drill.Resets,
+        _ => null,
+    };
 
     /// <summary>The lowest seed of a run that finds something, whichever thread is the first to find one: seeds are
     /// begun in order, and all that are lower than one found are run to their end.</summary>
@@ -152,11 +162,7 @@ internal static class MutationSearch
         InjectedBugs.PatienceFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
         InjectedBugs.LeaseForgottenInRestart =>
             IsFrequent(Faults.Reset, run) && run.MajorityReaders < 1 && run.Options.ShortLease >= run.Options.Lease / 2,
-        InjectedBugs.RivalIgnored => run.Drill == Drill.Rivals,
-        InjectedBugs.DisconnectionIgnored => run.Drill == Drill.Crash,
-        InjectedBugs.HeardSequencerDeposed => run.Drill == Drill.BadLink,
-        InjectedBugs.ResetsTrusted => run.Drill == Drill.Resets,
-        _ => true,
+        _ => DrillFor(bug) is not { } drill || drill == run.Drill,
     };
 
     // A run with few kinds of faults has many of each.

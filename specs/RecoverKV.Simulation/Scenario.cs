@@ -26,8 +26,8 @@ public sealed record Scenario
     /// reads, as those of 0.4.0.</summary>
     public bool HasOlderNodes { get; init; }
 
-    /// <summary>The drill that follows the run.</summary>
-    internal Drill Drill => new Prng(Seed ^ 0xD210).Pick(Enum.GetValues<Drill>());
+    /// <summary>The drill that follows the run, if any.</summary>
+    internal Drill? Drill { get; init; }
 
     /// <summary>The chance that a process takes no read leases.</summary>
     public double MajorityReaders { get; init; }
@@ -240,6 +240,7 @@ public sealed record Scenario
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
             MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 0, 0, 0, 0.5, 1, 1),
             HasOlderNodes = new Prng(seed ^ 0x01DE).Chance(0.2),
+            Drill = new Prng(seed ^ 0xD210).Pick(Enum.GetValues<Drill>()),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),
             Options = new ProtocolOptions

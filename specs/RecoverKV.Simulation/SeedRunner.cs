@@ -31,11 +31,14 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         try
         {
             cluster.Run();
-            var hash = cluster.Trace.Hash;
-            cluster = new SimulatedCluster(DrillRun.After(scenario), mutations, trace);
-            cluster.Trace.Mix(hash);
-            trace?.WriteLine(cluster.Scenario);
-            new DrillRun(cluster).Run();
+            if (scenario.Drill is not null)
+            {
+                var hash = cluster.Trace.Hash;
+                cluster = new SimulatedCluster(DrillRun.After(scenario), mutations, trace);
+                cluster.Trace.Mix(hash);
+                trace?.WriteLine(cluster.Scenario);
+                new DrillRun(cluster).Run();
+            }
         }
         catch (ViolationException e)
         {
