@@ -137,7 +137,9 @@ internal sealed class Campaign(
         _leases.Release(from);
         if (IsSynchronizing) CreateView();
         if (Base is not null || !_promises.TryAdd(from, promise)) return;
-        _leases.Add(promise);
+        // Each lease needs the sequencer's grant. The others may have gone on granting one that it withheld (R8).
+        var isOfOwnView = ContinuesTenure && promise.View.Epoch == leadership.LedEpoch;
+        if (from == context.Self || !isOfOwnView) _leases.Add(promise);
         _progressAt = context.Now;
         ChooseDonor();
     }

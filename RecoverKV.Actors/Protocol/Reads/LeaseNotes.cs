@@ -7,7 +7,7 @@ internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
     private (NodeId[] Nodes, TimeSpan Until) _withheld = ([], Times.Never);
 
     public NotedLease[] Running =>
-        [.. _ends.Where(e => e.Value > context.Now).Select(e => new NotedLease(e.Key, e.Value - context.Now))];
+        [.. _ends.Keys.Select(n => new NotedLease(n, _ends[n] - context.Now)).Where(l => l.Left > TimeSpan.Zero)];
 
     /// <summary>Until this time, any node may have been granted the longest lease.</summary>
     public void AssumeGrants(TimeSpan until) => Note(NodeId.None, until + log.LeaseTime);
