@@ -10,6 +10,14 @@ namespace RecoverKV.Simulation.Cluster;
 // How its messages come to the nodes, and what they say back.
 internal sealed partial class LibraryClient
 {
+    /// <summary>A node has begun to serve in a view, which it announces to some of its clients.</summary>
+    public void Announce(SimulatedNode node, ReplicaCore core)
+    {
+        if (_core.Map.Choosing || _more.Chance(0.3)) return;
+        var view = ViewOf(node, core, 0);
+        _links[node.Index].ToClient(() => Received(node, view));
+    }
+
     private void Lost(SimulatedNode node)
     {
         _watches.Lost(_links[node.Index]);

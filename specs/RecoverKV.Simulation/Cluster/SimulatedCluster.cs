@@ -135,6 +135,9 @@ internal sealed class SimulatedCluster
         HighestPromise = Epoch.Max(HighestPromise, core.PromisedEpoch);
         foreach (var effect in effects)
             if (effect is Effect.Journal { Fact: var fact }) _nemesis.OnFact(node, fact);
+        if (node.Announced == core.View.Epoch || !core.Serves(node.Clock)) return;
+        node.Announced = core.View.Epoch;
+        foreach (var client in Clients.OfType<LibraryClient>()) client.Announce(node, core);
     }
 
     public void Deliver(SimulatedNode from, Header header, PeerMessage message)

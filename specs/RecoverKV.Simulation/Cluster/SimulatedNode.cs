@@ -105,6 +105,9 @@ internal sealed class SimulatedNode
     /// <summary>Up to here the committed entries of this process were compared.</summary>
     public long Compared { get; set; }
 
+    /// <summary>The last view that it has announced to its clients.</summary>
+    public Epoch Announced { get; set; }
+
     /// <summary>The machine's monotonic clock; it may be another one after a restart.</summary>
     public TimeSpan Clock => _clockOffset + (_clockStoppedAt ?? _cluster.Scheduler.Now) * _rate;
 
