@@ -31,6 +31,7 @@ type cluster struct {
 	processes [members + 1]*exec.Cmd
 	clients   [members]*clientv3.Client
 	others    []*clientv3.Client
+	relays    []net.Listener
 	// Keys that loads have written.
 	written int64
 	// Context switches of each thread. The kernel forgets those of a thread that has ended.
@@ -48,7 +49,9 @@ func startCluster(s *store, etcdFlags string) (*cluster, error) {
 		_ = listener.Close()
 	}
 	var err error
-	c.dir, err = os.MkdirTemp(work, "")
+	if c.dir, err = os.MkdirTemp(work, ""); err == nil {
+		err = c.startRelays()
+	}
 	for i := 0; i < members && err == nil; i++ {
 		if err = c.start(i); err == nil {
 			c.clients[i], err = connect(c.clientURL(i))
@@ -88,6 +91,9 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	if c.name == "majority" {
 		config += "\nrecoverkv.read-mode = majority"
 	}
+	if *roundTrip > 0 {
+		config += fmt.Sprintf("\nrecoverkv.bind.host = %q", peerHost())
+	}
 	if c.settings != nil {
 		config += fmt.Sprintf("\nrecoverkv { %s }", c.settings(i))
 	}
@@ -102,7 +108,8 @@ func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 	name := fmt.Sprintf("n%d", i)
 	process := command(c.program, "--name", name, "--data-dir", filepath.Join(c.dir, name),
 		"--listen-client-urls", c.clientURL(i), "--advertise-client-urls", c.clientURL(i),
-		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
+		"--listen-peer-urls", fmt.Sprint("http://", peerHost(), ":", c.peerPort(i)),
+		"--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
 	process.Args = append(process.Args, strings.Fields(c.etcdFlags)...)
 	if i == members {
@@ -176,6 +183,9 @@ func (c *cluster) stop() {
 	}
 	for i := range c.processes {
 		c.kill(i)
+	}
+	for _, listener := range c.relays {
+		_ = listener.Close()
 	}
 	_ = os.RemoveAll(c.dir)
 }

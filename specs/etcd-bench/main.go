@@ -23,7 +23,7 @@ With the NAME majority, its nodes have read-mode = majority.
 var (
 	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
 		";\nthe part before a hyphen selects a group, and api all but the native rows;\n"+
-		"large, cost, restore, snapshot, members and dense are only run by name")
+		"large, cost, restore, snapshot, members, kills and dense are only run by name")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
 	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")
@@ -36,6 +36,8 @@ var (
 			"it need only answer Put and Range, and node 0 counts as its leader")
 	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore and snapshot, a multiple of 100")
 	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
+	killCount  = flag.Int("kills", 100, "kills of the leader in each round of the row kills")
+	roundTrip  = flag.Duration("round-trip", 0, "a delay between the nodes, such as 40ms; not for the native rows")
 	otherPort  = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")
 	firstPort  = flag.Int("port", 23790, "the first port on loopback; each store takes ten")
 )
@@ -72,6 +74,8 @@ func run() error {
 		return errors.New("-rounds and -seconds must be positive, and -warmup must not be negative")
 	case *keyCount < 1 || *keyCount%100 != 0 || *spaceCount < 1:
 		return errors.New("-keys must be a positive multiple of 100, and -spaces must be positive")
+	case *killCount < 1 || *roundTrip < 0:
+		return errors.New("-kills must be positive, and -round-trip must not be negative")
 	case *at != "all" && *at != "leader" && *at != "follower":
 		return fmt.Errorf("-at: expected all, leader or follower, got %q", *at)
 	case *hold != "" && (len(selected) != 1 || selected[0].bench != ""):

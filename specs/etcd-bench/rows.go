@@ -62,6 +62,7 @@ var rows = []row{
 	fault("hung-disk", "The leader's disk hangs", theLeader, hungDisk),
 	fault("loss", "The leader loses 20% of its packets, after 10 s", theLeader, lossyLinks),
 	fault("cpu", "Nodes at nice 19 beside busy loops", aFollower, starvation),
+	{name: "kills", run: manyKills, byName: true},
 	{name: "spaces", run: manySpaces},
 	{name: "rolling", run: rollingRestarts},
 	{name: "cost-users", run: costOfUsers, byName: true},
