@@ -18,7 +18,7 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="view">The replica's view, for redirects.</param>
 internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext context, Func<ClusterView> view)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+    private readonly LinkedList<(Deferred Call, IActorRef Sender)> _waiting = [];
 
     /// <summary>A request that has waited, and what it waits for.</summary>
     public sealed record Deferred(IClientMessage Request, ReadPoint WaitsFor);
@@ -35,7 +35,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         var serves = point is not null;
         if (point is { } open && !core.HasReached(open))
         {
-            context.System.Scheduler.ScheduleTellOnce(Pause, context.Self, new Deferred(request, open), sender);
+            _waiting.AddLast((new Deferred(request, open), sender));
             return false;
         }
 
@@ -65,6 +65,19 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
         if (Refusal(request, denial) is { } refusal) sender.Tell(refusal);
         return false;
+    }
+
+    /// <summary>The replica has handled an input. The requests whose wait is over come again, in order.</summary>
+    public void Advance(TimeSpan now)
+    {
+        while (_waiting.First is { Value: var (call, sender) } first)
+        {
+            var point = core.AwaitAccessChanges(now, call.WaitsFor);
+            first.Value = (call = call with { WaitsFor = point ?? call.WaitsFor }, sender);
+            if (point is { } open && !core.HasReached(open)) return;
+            _waiting.RemoveFirst();
+            context.Self.Tell(call, sender);
+        }
     }
 
     /// <summary>The host has served a request of the current sender.</summary>

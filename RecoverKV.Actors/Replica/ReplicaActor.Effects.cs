@@ -27,6 +27,8 @@ internal sealed partial class ReplicaActor
             if (_folder.Cluster != _core.Cluster) RememberStore();
         }
 
+        var now = Now;
+        _gate.Advance(now);
         _archive?.Advance();
         var effects = _core.Effects;
         foreach (var effect in effects)
@@ -121,7 +123,6 @@ internal sealed partial class ReplicaActor
         }
 
         effects.Clear();
-        var now = Now;
         _owner.Progress.Advance(_core, now);
         _ticks.Schedule(now);
         if (_facts.Count > 0)

@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.Replica;
 
 /// <summary>
 /// Decides when a replica ticks. An idle replica is awake for each heartbeat anyway, so it ticks then. Its timer only
-/// has to notice that the heartbeats have stopped, and does so before the read lease ends. Used by the replica's actor
+/// has to notice that the heartbeats have stopped, and does so before it leaves the service. Used by the replica's actor
 /// only.
 /// </summary>
 internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan interval, TimeSpan startedAt)
@@ -30,7 +30,8 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
                 return true;
             case PeerEnvelope { Message: Heartbeat } or SequencerOutput.Replicate(Heartbeat):
                 return IsIdle || core.IsResting;
-            case PeerEnvelope { Message: HeartbeatAck } or MemberLags or DiskSpaceMonitor.Seen
+            case PeerEnvelope { Message: HeartbeatAck or Confirm { Number: 0 } or ConfirmReply { Number: 0 } }
+                or MemberLags or DiskSpaceMonitor.Seen
                 or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect or ArchiveFeed.Request:
                 return false;
             default:
@@ -57,7 +58,7 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
         _timers.StartSingleTimer(nameof(core.TickDueAt), Ticker.Tick.Instance, Times.Max(due - now, TimeSpan.Zero));
     }
 
-    // A settled replica has heard a heartbeat within two intervals, so this leaves one more until its lease ends.
+    // A settled replica has heard a heartbeat within two intervals, so this leaves one more of its lease time.
     private static TimeSpan IdleInterval(ProtocolOptions options) =>
         Times.Min(options.Lease / 2, options.Lease - 3 * options.HeartbeatInterval);
 }

@@ -40,12 +40,16 @@ public sealed class IdleSpec : MultiNodeSpec
 
         await IdleAsync(cluster);
         var sequencer = await cluster.SequencerAsync();
-        await sequencer.CrashAsync();
+        await cluster.IsolateAsync(sequencer);
         // No request may wake the others: they must miss the heartbeats by themselves.
         await cluster.WaitUntilAsync(
             "another node is the sequencer",
             statuses => cluster.Nodes.Any(node => node != sequencer && statuses[node] is { IsSequencer: true }));
     }
+
+    [Fact]
+    public async Task The_renewals_of_long_read_leases_keep_no_replica_awake() =>
+        await IdleAsync(await StartClusterAsync(3, "recoverkv.read-lease = off"));
 
     [Fact]
     public async Task An_idle_sequencer_drops_a_silent_member_and_takes_it_back()
