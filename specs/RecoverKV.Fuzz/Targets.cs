@@ -52,6 +52,7 @@ public static class Targets
     internal static IEnumerable<Type> TypesOf<T>() =>
         typeof(T).Assembly.GetTypes()
             .Where(t => t.IsAssignableTo(typeof(T)) && !t.IsAbstract && t != typeof(Unreadable))
+            .Where(t => t.DeclaringType != typeof(ControlCodec))
             .Except([typeof(Forwarded), typeof(ForwardedWrites)])
             .OrderBy(t => t.Name);
 

@@ -115,7 +115,7 @@ public sealed class FoundInputsSpec
             typeof(Hello), typeof(Unreadable), typeof(Append), typeof(Appended), typeof(Commit), typeof(Heartbeat),
             typeof(HeartbeatAck), typeof(Fetch), typeof(Entries), typeof(Compacted), typeof(FetchState),
             typeof(StatePage), typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply),
-            typeof(Confirm), typeof(ConfirmReply),
+            typeof(Confirm), typeof(ConfirmReply), typeof(RequestPromise), typeof(Promise),
             typeof(Forward), typeof(ForwardReply),
         ];
         var types = typeof(PeerMessage).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(PeerMessage)))

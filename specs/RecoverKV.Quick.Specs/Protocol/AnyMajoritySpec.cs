@@ -67,15 +67,19 @@ public sealed class AnyMajoritySpec
     [Fact]
     public void A_member_that_settles_a_joint_view_outlasts_the_read_lease_of_a_removed_one()
     {
-        var cluster = new LinkedCores(4) { CutOff = { 4 } };
+        var cluster = new LinkedCores(4, change: LinkedCores.OfNode);
+        Assert.True(!cluster.Finds(4, "k") && cluster.HasReadLease(4));
+        cluster.CutOff.Add(4);
+        cluster.Hold(packet => packet is { From: 1, Message: Canvass } && cluster[1].Core.View.IsJoint);
         cluster.AskOnce(cluster.Request(MembershipAction.Remove, "n4"));
         cluster.Until(() => cluster[2].Core.View.IsJoint && cluster[2].Mode == NodeMode.Alive, within: 500);
-        Assert.Equal(NodeMode.Alive, cluster[4].Mode);
+        Assert.Equal((NodeMode.Alive, false), (cluster[4].Mode, cluster.HasReadLease(4)));
+        Assert.True(!cluster.Finds(1, "k") && cluster.HasReadLease(1));
 
-        cluster.CutOff.Add(1);
+        cluster.Sever(1);
 
         cluster.Until(() => cluster[2].Core.IsSequencer || cluster[3].Core.IsSequencer, within: 3000);
-        Assert.DoesNotContain(NodeMode.Alive, new[] { cluster[1].Mode, cluster[4].Mode });
+        Assert.False(cluster.HasReadLease(1) || cluster.HasReadLease(4));
     }
 
     [Fact]

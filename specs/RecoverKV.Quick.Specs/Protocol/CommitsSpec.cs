@@ -61,7 +61,7 @@ public sealed class CommitsSpec
     [Fact]
     public void R4_a_heartbeat_s_acknowledgement_counts_as_one_of_entries()
     {
-        var kit = Sequencer(inSync: [1, 2]);
+        var kit = Sequencer(inSync: [1, 2], options: o => o with { ShortLease = Ms(100) });
         kit.Submit(Ann, R(1));
         kit.DiskCatchesUp();
         var effects = kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1));

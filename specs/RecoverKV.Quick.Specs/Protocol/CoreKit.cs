@@ -102,6 +102,9 @@ internal sealed class CoreKit
     /// <summary>The facts that would be there after a crash now.</summary>
     public Fact[] OnDisk => [.. _journal.Take((int)_onDisk)];
 
+    /// <summary>What it has logged for operators.</summary>
+    public List<string> Notices { get; } = [];
+
     public NodeMode Mode => Core.Mode(Now);
 
     /// <summary>The last effects that were journalled are on disk, and all before.</summary>
@@ -235,6 +238,7 @@ internal sealed class CoreKit
     {
         var effects = Core.Effects.ToArray();
         Core.Effects.Clear();
+        Notices.AddRange(effects.OfType<Effect.Notice>().Select(notice => notice.Text));
         foreach (var effect in effects)
         {
             // What holds of every step: facts are numbered without a hole, and nothing is sent to oneself.

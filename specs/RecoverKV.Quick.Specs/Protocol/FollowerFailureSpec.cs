@@ -51,6 +51,85 @@ public sealed class FollowerFailureSpec
         Assert.InRange(cluster.Put("l"), 800, 1100);
     }
 
+    [Theory]
+    [InlineData("dead")]
+    [InlineData("silent")]
+    [InlineData("hung")]
+    public void Reads_go_on_while_the_long_lease_of_a_dropped_follower_runs_out(string fault)
+    {
+        var cluster = new LinkedCores(3, lease: 3000, change: o => o with { SilenceLimit = Ms(300) });
+        cluster.Put("k");
+        cluster.KeepWriting();
+        // One that lives asks for renewals, and must not get them forever.
+        if (fault == "hung") cluster.DiskDelay = node => node == 3 ? 600_000 : 0;
+        else cluster.Hold(packet => packet.From == 3 && (fault == "dead" || packet.Message is not Confirm));
+        cluster.Until(() => cluster[1].Core.TickDueAt is not null, within: 2000);
+        Assert.StartsWith("writes wait for the read lease of n3", cluster[1].Trouble, StringComparison.Ordinal);
+        var end = cluster[1].Core.TickDueAt;
+        Assert.True(end - cluster[1].Now > Ms(1000));
+        for (; end - cluster[1].Now > Ms(200); cluster.Wait(10))
+            Assert.True(cluster.Finds(1, "k") && cluster.Finds(2, "k"));
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 220);
+        Assert.False(cluster.HasReadLease(3));
+    }
+
+    [Theory]
+    [InlineData("dead", "its connections have ended")]
+    [InlineData("silent", @"it has not responded for \d+ ms")]
+    [InlineData("hung", @"it has stored no write for 1\d{3} ms")]
+    [InlineData("stopping", "it is shutting down")]
+    [InlineData("distant", @"writes wait \d+ ms for it on average; it returns when it keeps pace")]
+    [InlineData("late", "it was too late for the view change")]
+    public void The_log_says_why_a_member_was_dropped(string fault, string reason)
+    {
+        var cluster = LinkedCores.Writing();
+        switch (fault)
+        {
+            case "dead": cluster.Sever(3); break;
+            case "silent": cluster.CutOff.Add(3); break;
+            case "hung": cluster.DiskDelay = node => node == 3 ? 600_000 : 0; break;
+            case "stopping": cluster.Input(3, (core, now) => core.Leave(now)); break;
+            case "distant": cluster.MoveAway(3); break;
+            default:
+                cluster.Hold(packet => packet is { From: 3, Message: Promise _ });
+                cluster.BeginViewChange();
+                break;
+        }
+
+        cluster.Until(() => cluster.InSync == "n1 n2");
+        Assert.Matches(
+            $"is dropping n3 from the in-sync set because {reason}$",
+            Assert.Single(cluster[1].Notices, text => text.Contains("is dropping", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void With_long_leases_a_short_pause_drops_nobody()
+    {
+        var cluster = new LinkedCores(3, change: o => o with { DropAfter = Ms(100) });
+        cluster.KeepWriting();
+        cluster.Wait(10_000);
+        var (end, canvasses) = (cluster.Time + 600, cluster.Record(packet => packet.Message is Canvass));
+        cluster.IsPaused = node => node == 3 && cluster.Time < end;
+        cluster.StaysInView(3000);
+        Assert.Empty(canvasses);
+    }
+
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(2, 320)]
+    public void One_slow_grant_does_not_lengthen_the_next_lease(int slowGrants, int expected)
+    {
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
+        var requests = cluster.Record(packet => packet.Message is Confirm);
+        for (var read = 0; read <= slowGrants + 1; read++, cluster.Wait(200))
+        {
+            cluster.Delay = (_, _) => read == 0 ? 0 : 40;
+            Assert.False(cluster.Finds(2, "k"));
+        }
+
+        Assert.Equal(Ms(expected), ((Confirm)requests[^1].Message).Lease);
+    }
+
     [Fact]
     public void A_member_with_short_pauses_causes_few_view_changes()
     {

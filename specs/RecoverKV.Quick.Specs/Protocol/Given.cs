@@ -37,6 +37,7 @@ internal static class Given
             FirstUid = U(history[^1].First),
             History = [.. history.Select(h => new Tenure(E(h.Epoch), U(h.First)))],
             Lease = TimeSpan.FromSeconds(1),
+            NotesLeases = true,
             FrameSize = 4 * 1024 * 1024,
         };
 
@@ -91,10 +92,23 @@ internal static class Given
     /// <summary>What a member acknowledges a heartbeat with.</summary>
     public static HeartbeatAck Ack(CoreKit kit, long epoch, long round, long contiguous, long? highest = null) =>
         new(E(epoch), round, CoreKit.Run, kit.Now, U(contiguous), U(highest ?? contiguous),
-            Version: Header.NewestVersion);
+            Version: Header.NewestVersion)
+        {
+            UsesShortLease = true,
+        };
+
+    public static RequestPromise RequestPromise(long epoch, long handover = 0) =>
+        new(E(epoch), E(handover)) { AwaitsLeases = true };
 
     public static Promise Promise(long epoch, View view, long contiguous, long committed) =>
-        new(E(epoch), view, U(contiguous), U(committed));
+        new(E(epoch), view, U(contiguous), U(committed)) { Leases = [] };
+
+    /// <summary>What a replica with long read leases sends after a heartbeat.</summary>
+    public static Confirm Renewal(CoreKit kit) =>
+        new(CoreKit.Run, 0) { Epoch = kit.Core.View.Epoch, Clock = kit.Now, Lease = Ms(1000) };
+
+    public static ConfirmReply Grant(Confirm request) =>
+        new(request.Epoch, request.Run, request.Number) { Clock = request.Clock, Lease = request.Lease };
 
     // ---- Effects
 

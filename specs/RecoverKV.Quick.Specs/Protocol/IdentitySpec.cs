@@ -280,13 +280,14 @@ public sealed class IdentitySpec
 
     [Theory]
     [InlineData(false, 1000)]
-    [InlineData(true, 500)]
-    public void R5_a_successor_shortens_the_lease_only_if_all_holders_have_promised(bool haveAll, int expected)
+    [InlineData(true, 0)]
+    public void R5_a_successor_shortens_the_lease_once_all_holders_have_promised_or_it_is_over(bool haveAll, int wait)
     {
         var kit = Follower(2, options: o => o with { Lease = Ms(500) });
+        var start = kit.Now;
         kit.Receive(1, new Handover(E(1)));
         MemberId[] others = haveAll ? [Member(1), Member(3)] : [Member(1)];
         kit.Succeed(2, others, others, View1(), 0);
-        Assert.Equal((E(2), Ms(expected)), (kit.Core.View.Epoch, kit.Core.View.Lease));
+        Assert.Equal((E(2), Ms(500), Ms(wait)), (kit.Core.View.Epoch, kit.Core.View.Lease, kit.Now - start));
     }
 }

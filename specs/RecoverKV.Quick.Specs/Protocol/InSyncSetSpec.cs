@@ -21,24 +21,19 @@ public sealed class InSyncSetSpec
     public void R8_a_silent_member_is_dropped_and_nothing_commits_before_its_last_lease_must_have_ended()
     {
         var kit = Sequencer(log: 1, options: Impatient);
-        var beats = kit.Run(500, contiguous: 1, 2, 3);
-        // Ack tells the reading of n3 by the sequencer's own clock here.
-        var granted = beats.SentTo(3).OfType<Heartbeat>().Max(h => h.LeaseFrom);
-        Assert.True(granted > TimeSpan.Zero);
+        kit.Run(500, contiguous: 1, 2, 3);
+        var request = Renewal(kit) with { Lease = Ms(450) };
+        kit.Receive(3, request).Exactly(To(3, Grant(request)));
         kit.RunUntil(Sends<Canvass>, contiguous: 1, 2).Exactly(
             To(2, new Canvass(E(3), E(0), E(2))), To(3, new Canvass(E(3), E(0), E(2))));
-
-        kit.Succeed(3, [Two], [Two], kit.Core.View, contiguous: 1);
-        Assert.Equal(Text.Of(View(3, 1, 3, [1, 2], (1, 1), (3, 2))), Text.Of(kit.Core.View));
-        Assert.True(kit.Core.IsSequencer);
         kit.Submit(Ann, R(2));
         kit.DiskCatchesUp();
-        kit.Receive(2, Appended(3, 2)).Nothing();
+        kit.Receive(2, Appended(2, 2)).Nothing();
 
-        var answered = kit.RunUntil(e => e is Effect.AnswerWrite, contiguous: 2, 2);
+        var answered = kit.Succeed(3, [Two], [Two], kit.Core.View, contiguous: 2, committed: 1);
+        Assert.Equal((E(3), "n1 n2"), (kit.Core.View.Epoch, string.Join(' ', kit.Core.View.InSync)));
         Assert.Equal(Text.Of(Answers(Ann, 2)), Text.Of(answered.Single(e => e is Effect.AnswerWrite)));
-        // The last echo may have gone out after the last one seen above: its lease is no earlier than that one's.
-        Assert.True(kit.Now >= granted + kit.Core.Options.Lease, $"{kit.Now} {granted}");
+        Assert.Equal(request.Clock + request.Lease, kit.Now);
     }
 
     [Fact]
@@ -180,8 +175,7 @@ public sealed class InSyncSetSpec
         kit.Wait(10).Exactly(To(1, new Leaving(E(1), CoreKit.Run)));
 
         kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (1, 1), (2, 5))));
-        kit.DiskCatchesUp().Exactly(To(1, new AcceptedView(E(2))));
-        kit.Wait(10).Exactly(new Effect.Left());
+        kit.DiskCatchesUp().Exactly(To(1, new AcceptedView(E(2))), new Effect.Left());
         kit.Wait(100).Nothing();
     }
 
@@ -193,8 +187,10 @@ public sealed class InSyncSetSpec
         Assert.Contains(beats.SentTo(3), m => m is Heartbeat { LeaseRun: not 0 });
         kit.Receive(3, new Leaving(E(2), CoreKit.Run)).Exactly(
             To(2, new Canvass(E(3), E(0), E(2))), To(3, new Canvass(E(3), E(0), E(2))));
+        var start = kit.Now;
         kit.Succeed(3, [Two], [Two], kit.Core.View, contiguous: 1);
         Assert.Equal([Node(1), Node(2)], kit.Core.View.InSync);
+        Assert.Equal(start, kit.Now);
         kit.Submit(Ann, R(2));
         kit.DiskCatchesUp();
         kit.Receive(2, Appended(3, 2)).Exactly(Answers(Ann, 2), To(2, new Commit(E(3), U(2))));
@@ -261,8 +257,33 @@ public sealed class InSyncSetSpec
         kit.Receive(3, new RequestPromise(E(3), E(2))).Exactly(Journals(new Promised(E(3), Node(3))));
         kit.DiskCatchesUp();
         kit.Receive(3, new InstallView(View(3, 3, 3, [2, 3], (1, 1), (2, 2), (3, 3))));
-        kit.DiskCatchesUp();
-        kit.Wait(10).Exactly(new Effect.Left());
+        kit.DiskCatchesUp().Exactly(To(3, new AcceptedView(E(3))), new Effect.Left());
+    }
+
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(3, 2)]
+    public void R8_it_passes_over_a_member_whose_connections_have_ended(int gone, int successor)
+    {
+        var kit = Sequencer(log: 1);
+        kit.Core.Disconnected(kit.Now, Node(gone));
+        kit.Leave().Exactly(To(successor, new Handover(E(2))));
+    }
+
+    [Theory]
+    [InlineData(1, "n2 n3")]
+    [InlineData(3, "n1 n2")]
+    public void R8_a_member_that_stops_during_a_view_change_leaves_at_the_first_heartbeat(int node, string others)
+    {
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
+        var held = cluster.Hold(packet => packet.Message is AcceptedView);
+        cluster.BeginViewChange();
+        cluster.Until(() => held.Count == 2);
+        cluster.Input(node, (core, now) => core.Leave(now));
+        cluster.Wait(10);
+        cluster.StopHolding();
+        held.ForEach(cluster.Deliver);
+        cluster.Until(() => cluster.InSync == others, within: 10);
     }
 
     [Fact]
@@ -275,39 +296,43 @@ public sealed class InSyncSetSpec
         Assert.Equal(NodeMode.Alive, kit.Mode);
         Assert.Contains(kit.Receive(1, new CanvassReply(E(2), true, E(1))), Sends<RequestPromise>);
         Assert.Equal(NodeMode.Ready, kit.Mode);
+        var start = kit.Now;
         kit.Succeed(2, [Member(1), Three], [Three], View1(), contiguous: 3);
         Assert.Equal(Text.Of(View(2, 2, 3, [2, 3], (1, 1), (2, 4))), Text.Of(kit.Core.View));
         // All who may hold a lease of the old view have promised, and so given it back.
+        Assert.Equal(start, kit.Now);
         kit.Submit(Ann, R(4));
         kit.DiskCatchesUp();
         Assert.Contains(kit.Receive(3, Appended(2, 4)), e => e is Effect.AnswerWrite);
     }
 
     [Fact]
-    public void R8_after_a_handover_the_candidate_waits_for_the_promise_of_the_old_sequencer()
+    public void R8_after_a_handover_the_candidate_takes_a_late_promise_of_the_old_sequencer()
     {
         var kit = Alive(2, log: 3, committed: 3);
         kit.Receive(1, new Handover(E(1)));
+        var start = kit.Now;
         kit.Succeed(2, [Three, Member(1)], [Three], View1(), contiguous: 3);
+        Assert.Equal(start, kit.Now);
         kit.Submit(Ann, R(4));
         kit.DiskCatchesUp();
         Assert.Contains(kit.Receive(3, Appended(2, 4)), e => e is Effect.AnswerWrite);
     }
 
     [Fact]
-    public void R8_after_a_handover_nothing_commits_while_a_member_that_did_not_promise_may_hold_a_lease()
+    public void R8_after_a_handover_there_is_no_view_while_a_member_that_did_not_promise_may_hold_a_lease()
     {
         var kit = Alive(2, log: 3, committed: 3);
+        kit.Later(300);
+        var request = Renewal(kit);
+        kit.Receive(3, request);
         kit.Receive(1, new Handover(E(1)));
         kit.Succeed(2, [Member(1)], [Member(1)], View1(), contiguous: 3);
         Assert.Equal([Node(1), Node(2)], kit.Core.View.InSync);
-        var active = kit.Now;
+        Assert.Equal(request.Clock + request.Lease, kit.Now);
         kit.Submit(Ann, R(4));
         kit.DiskCatchesUp();
-        kit.Receive(1, Appended(2, 4)).Nothing();
-        Assert.DoesNotContain(kit.Run(990, contiguous: 4, 1), e => e is Effect.AnswerWrite);
-        Assert.Contains(kit.Run(10, contiguous: 4, 1), e => e is Effect.AnswerWrite);
-        Assert.Equal(active + kit.Core.Options.Lease, kit.Now);
+        Assert.Contains(kit.Receive(1, Appended(2, 4)), e => e is Effect.AnswerWrite);
     }
 
     [Fact]

@@ -149,10 +149,10 @@ public sealed class LeaseAgesSpec
         kit.Receive(1, new Handover(E(1)));
         kit.Succeed(2, [Member(3)], [Member(3)], View1(), contiguous: last);
 
-        // n1 has not promised, so the election took 200 ms, and the view opens one second after it.
-        Assert.Empty(RunCommitting(4700));
+        // n1 has not promised, so the election took one second.
+        Assert.Empty(RunCommitting(3900));
         Assert.InRange(Assert.Single(RunCommitting(200)), long.MinValue, -1);
-        Assert.Empty(RunCommitting(1000));
+        Assert.Empty(RunCommitting(800));
         Assert.Equal([Id], RunCommitting(200));
 
         List<long> RunCommitting(int milliseconds)

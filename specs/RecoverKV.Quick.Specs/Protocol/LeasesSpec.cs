@@ -110,7 +110,7 @@ public sealed class LeasesSpec
     public void R5_a_reading_is_echoed_when_a_round_begun_after_its_arrival_has_a_majority()
     {
         // Its pauses would otherwise start a survey.
-        var kit = Sequencer(options: o => o with { ToleratedDelay = Ms(5000) });
+        var kit = Sequencer(options: o => o with { ToleratedDelay = Ms(5000), ShortLease = Ms(100) });
         HeartbeatAck AckAt(long round, int clock) => new(E(2), round, 55, Ms(clock), U(0), U(0));
 
         // Round 1 began with the view. Its acknowledgement makes a majority, but the reading came after its begin.
@@ -120,7 +120,7 @@ public sealed class LeasesSpec
         // early.
         kit.Receive(2, AckAt(1, clock: 5000)).Exactly(To(2, Beat(2, round: 2)), To(3, Beat(2, round: 2)));
         Assert.Equal(NodeMode.Alive, kit.Mode);
-        // Its own next one needs a majority behind it, too: the lease is that of 20 ms ago.
+        // Its own next one needs a majority behind it, too: the echo is that of 20 ms ago.
         kit.Later(879);
         Assert.Equal(NodeMode.Alive, kit.Mode);
         kit.Later(1);
@@ -129,7 +129,7 @@ public sealed class LeasesSpec
         kit.Receive(2, AckAt(2, clock: 6000))
             .Exactly(To(2, Beat(2, Ms(5000), run: 55, round: 3)), To(3, Beat(2, round: 3)));
         // Without a further majority the echo stays the same.
-        kit.Receive(3, AckAt(2, clock: 9000));
+        kit.Receive(3, AckAt(2, clock: 9000)).Nothing();
         kit.Later(100);
         kit.Tick().Exactly(To(2, Beat(2, Ms(5000), run: 55, round: 4)), To(3, Beat(2, round: 4)));
     }

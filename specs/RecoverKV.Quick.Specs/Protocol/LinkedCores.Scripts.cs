@@ -75,6 +75,19 @@ internal sealed partial class LinkedCores
         UntilNextView();
     }
 
+    /// <summary>These peers notice that their connections to the node have ended.</summary>
+    public void Disconnect(int node, params IEnumerable<int> peers)
+    {
+        foreach (var peer in peers) Input(peer, (core, now) => core.Disconnected(now, Node(node)));
+    }
+
+    /// <summary>To the others, the node's process has died. It may still answer its own clients.</summary>
+    public void Sever(int node)
+    {
+        CutOff.Add(node);
+        Disconnect(node, Enumerable.Range(1, _kits.Length).Except(CutOff));
+    }
+
     /// <summary>The sequencer asks its replica for another view with the same in-sync set.</summary>
     public void BeginViewChange() =>
         Input(Sequencer, (core, now) => core.Receive(now, new SequencerOutput.ChangeView(View.Epoch, View.InSync, 0)));

@@ -175,7 +175,8 @@ public class MembershipSpec
     [Fact]
     public void The_members_are_not_listed_while_a_previous_one_is_still_needed()
     {
-        var cluster = new LinkedCores(3) { CutOff = { 3 } };
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode) { CutOff = { 3 } };
+        cluster.Hold(packet => packet.Message is Canvass && cluster.View.IsJoint);
         cluster.AskOnce(cluster.Request(Remove, "n3"));
         cluster.Wait(500);
         Assert.True(cluster.View.IsJoint && cluster[1].Mode == NodeMode.Alive);

@@ -81,7 +81,7 @@ public sealed class OrphansSpec
             Journals(new OrphansDropped([Range(4, 5)])));
         kit.Receive(3, new InstallView(second)).Exactly(Journals(new ViewAccepted(second, [], U(3))));
         kit.DiskCatchesUp();
-        kit.Receive(3, Beat(2, echo: kit.Now, committed: 3));
+        kit.GrantLease(kit.Receive(3, Beat(2, echo: kit.Now, committed: 3)), 3);
         kit.Read(Ann, "k5").Exactly(Reads(Ann, null));
     }
 

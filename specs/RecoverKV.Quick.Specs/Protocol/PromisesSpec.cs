@@ -8,10 +8,81 @@ namespace RecoverKV.Specs.Protocol;
 /// <summary>R1 Promise: who may become sequencer, and when a member says yes.</summary>
 public sealed class PromisesSpec
 {
+    // As a candidate of 0.5.0 sends it, for which the voter itself has to wait out the read leases.
     private static readonly RequestPromise Request2 = new(E(2), E(0));
 
     [Fact]
-    public void R1_a_member_promises_after_a_lease_time_of_silence_and_answers_once_the_promise_is_on_disk()
+    public void R1_R5_a_candidate_that_waits_for_read_leases_gets_their_list_at_once()
+    {
+        var kit = Follower(3);
+        kit.Later(400);
+        var request = new Confirm(5, 1) { Epoch = E(1), Clock = Ms(7), Lease = Ms(100) };
+        kit.Receive(1, request).Exactly(To(1, Grant(request)));
+        kit.Later(30);
+        // The first one stands for those of its previous process.
+        Assert.Equal([new(NodeId.None, Ms(570)), new(Node(1), Ms(70))], LeasesInPromise(kit));
+        kit.Receive(1, request).Exactly(To(1, new ConfirmReply(E(2), 5, 1)));
+        kit.Later(570);
+        Assert.Empty(LeasesInPromise(kit));
+    }
+
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    [InlineData(false, false, true)]
+    public void R1_R5_a_heartbeat_counts_as_a_read_lease_only_with_0_5_0(bool notesLeases, bool binds, bool counts)
+    {
+        var kit = Follower(3, view: View1() with { NotesLeases = notesLeases });
+        kit.Later(1000);
+        kit.Receive(1, Beat(1) with { Binds = binds });
+        Assert.Equal(counts ? [new NotedLease(NodeId.None, Ms(1000))] : [], LeasesInPromise(kit));
+    }
+
+    [Theory]
+    [InlineData(true, true, 0)]
+    [InlineData(true, false, 600)]
+    [InlineData(false, true, 1000)]
+    public void R5_only_an_in_sync_member_of_a_view_that_notes_leases_forgets_the_earlier_ones(
+        bool notesLeases, bool isInSync, int left)
+    {
+        var kit = Follower(3);
+        kit.Later(400);
+        kit.Receive(1, RequestPromise(2));
+        kit.DiskCatchesUp();
+        var view = View(2, 1, 3, isInSync ? [1, 2, 3] : [1, 2], (2, 1)) with { NotesLeases = notesLeases };
+        kit.Receive(1, new InstallView(view));
+        kit.DiskCatchesUp();
+        Assert.Same(view, kit.Core.View);
+        Assert.Equal(left > 0 ? [new NotedLease(NodeId.None, Ms(left))] : [], LeasesInPromise(kit));
+    }
+
+    [Fact]
+    public void R5_a_lease_is_granted_only_in_a_view_that_is_on_disk_and_to_its_in_sync_members()
+    {
+        var kit = Follower(3).PromiseTo(1, epoch: 2);
+        kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (2, 1))));
+        var (request, refusal) = (Renewal(kit), new ConfirmReply(E(2), CoreKit.Run, 0));
+        kit.Receive(1, request).Exactly(To(1, refusal));
+        kit.DiskCatchesUp();
+        kit.Receive(1, request with { Epoch = E(1) }).Exactly(To(1, refusal));
+        kit.Receive(2, request).Exactly(To(2, refusal));
+        kit.Receive(1, request).Exactly(To(1, Grant(request)));
+    }
+
+    [Fact]
+    public void R1_a_voter_that_hears_its_sequencer_ignores_a_campaign_from_before_its_view()
+    {
+        var kit = Follower(3).PromiseTo(1, epoch: 2);
+        kit.Receive(2, new Canvass(E(3), E(0), E(1)));
+        kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (2, 1))));
+        kit.DiskCatchesUp();
+        kit.Receive(2, RequestPromise(3)).Nothing();
+        kit.Receive(2, new Canvass(E(3), E(0), E(2)));
+        kit.Receive(2, RequestPromise(3)).Exactly(Journals(new Promised(E(3), Node(2))));
+    }
+
+    [Fact]
+    public void R1_a_member_promises_to_0_5_0_after_a_lease_time_of_silence_and_answers_once_that_is_on_disk()
     {
         // Counted from its own start at the earliest: it may have acknowledged a heartbeat just before it crashed.
         var kit = Follower(3, log: 4, committed: 2);
@@ -74,7 +145,7 @@ public sealed class PromisesSpec
         var kit = Follower(3).PromiseTo(2, epoch: 2);
         kit.Receive(2, Request2).Exactly(To(2, Promise(2, View1(), 0, 0)));
         // Not even to the current sequencer, who needs no silence.
-        kit.Receive(1, Request2).Nothing();
+        kit.Receive(1, Request2).Exactly(To(1, new CanvassReply(E(2), false, E(2))));
         kit.Receive(2, new RequestPromise(E(1), E(0))).Exactly(To(2, new Refuse(E(1), E(2))));
         Assert.Equal([new Promised(E(2), Node(2))], kit.Journal.OfType<Promised>());
     }
@@ -96,7 +167,7 @@ public sealed class PromisesSpec
         var kit = CoreKit.Start(3, 3, Follower(3).PromiseTo(2, epoch: 2).OnDisk);
         Assert.Equal(E(2), kit.Core.PromisedEpoch);
         kit.Later(1000);
-        kit.Receive(1, Request2).Nothing();
+        kit.Receive(1, Request2).Exactly(To(1, new CanvassReply(E(2), false, E(2))));
         kit.Receive(2, Request2).Exactly(To(2, Promise(2, View1(), 0, 0)));
     }
 
@@ -196,10 +267,11 @@ public sealed class PromisesSpec
     }
 
     [Fact]
-    public void R1_a_sequencer_promises_to_nobody_while_it_leads()
+    public void R1_a_sequencer_supports_no_canvass_and_promises_nothing_to_0_5_0_while_it_leads()
     {
         var kit = Sequencer();
         kit.Later(1500);
+        kit.Receive(2, new Canvass(E(3), E(0), E(2))).Exactly(To(2, new CanvassReply(E(3), false, E(2))));
         kit.Receive(2, new RequestPromise(E(3), E(0))).Nothing();
         Assert.True(kit.Core.IsSequencer);
     }
@@ -273,5 +345,13 @@ public sealed class PromisesSpec
         Assert.All(waits, w => Assert.InRange(w, Ms(1000), Ms(1080)));
         Assert.True(waits.Distinct().Count() > 1);
         Assert.Equal(waits[0], StandsAfter(2, Ms(80), 1));
+    }
+
+    private static NotedLease[] LeasesInPromise(CoreKit kit)
+    {
+        var view = kit.Core.View.Epoch;
+        kit.Receive(2, new Canvass(view.Next, E(0), view));
+        Effect[] effects = [.. kit.Receive(2, RequestPromise(view.Next.Value)), .. kit.DiskCatchesUp()];
+        return Assert.IsType<Promise>(Assert.Single(effects.SentTo(2))).Leases!;
     }
 }

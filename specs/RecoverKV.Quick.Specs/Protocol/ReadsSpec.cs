@@ -147,7 +147,7 @@ public sealed class ReadsSpec
             new EntriesAppended(later, U(4)),
         ]);
         Assert.Equal((U(6), U(4)), (kit.Core.Contiguous, kit.Core.Applied));
-        kit.Receive(3, Beat(3, echo: kit.Now, committed: 4));
+        kit.GrantLease(kit.Receive(3, Beat(3, echo: kit.Now, committed: 4)), 3);
         kit.Read(Ann, "x").Nothing();
         kit.Read(Bob, "y").Nothing();
         kit.Read(Bob, "k6").Exactly(Reads(Bob, null));
@@ -237,7 +237,7 @@ public sealed class ReadsSpec
             // They are refused when the lease ends.
             kit.Later(900);
             Assert.Equal(3, kit.Tick().OfType<Effect.AnswerRead>().Count());
-            kit.Receive(1, Beat(1, echo: kit.Now, committed: 3, round: 2 + again));
+            kit.GrantLease(kit.Receive(1, Beat(1, echo: kit.Now, committed: 3, round: 2 + again)), 1);
         }
 
         var bytes = Alive(2, log: 3, committed: 2, options: o => o with { WaitingReadBytes = 800, MaxKeyBytes = 1000 });
@@ -276,7 +276,7 @@ public sealed class ReadsSpec
             kit.Read(Bob, "k4", id: 3).Exactly(RefusesRead(Bob, id: 3, status: ReadStatus.Busy));
             kit.Later(900);
             kit.Tick().Exactly(RefusesRead(Ann), RefusesRead(Bob));
-            kit.Receive(1, Beat(1, echo: kit.Now, committed: 3, round: 2 + again));
+            kit.GrantLease(kit.Receive(1, Beat(1, echo: kit.Now, committed: 3, round: 2 + again)), 1);
         }
     }
 

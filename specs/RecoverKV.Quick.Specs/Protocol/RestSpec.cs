@@ -29,6 +29,18 @@ public sealed class RestSpec
         Assert.All([1, 2, 3], node => Assert.Equal(NodeMode.Alive, _cluster[node].Mode));
     }
 
+    [Fact]
+    public void Long_read_leases_do_not_keep_it_awake()
+    {
+        var cluster = new LinkedCores(3, change: o => o with { RestInterval = Ms(2000) });
+        cluster.Put("k");
+        Assert.True(cluster.Finds(2, "k") && cluster.HasReadLease(2));
+        cluster.Wait(6500);
+        var before = cluster.Messages;
+        cluster.StaysInView(20_000);
+        Assert.Equal(10 * 4, cluster.Messages - before);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

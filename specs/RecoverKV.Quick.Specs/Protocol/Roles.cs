@@ -25,9 +25,16 @@ internal static class Roles
         int node = 2, long log = 0, long committed = 0, Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
         var kit = Follower(node, log, committed, options: options);
-        kit.Receive(1, Beat(1, kit.Now, committed));
+        kit.GrantLease(kit.Receive(1, Beat(1, kit.Now, committed)), 1);
         return kit;
     }
+
+    /// <summary>These members grant the read leases that the effects ask for.</summary>
+    public static Effect[] GrantLease(this CoreKit kit, Effect[] effects, params int[] nodes) =>
+    [
+        .. nodes.SelectMany(node => effects.SentTo(node).OfType<Confirm>().Where(c => c.Lease > TimeSpan.Zero)
+            .SelectMany(request => kit.Receive(node, Grant(request)))),
+    ];
 
     /// <summary>n3, which view 1 has as a member but not in-sync, with these batches on disk.</summary>
     public static CoreKit Zombie(Batch[] log, Func<ProtocolOptions, ProtocolOptions>? options = null) =>
@@ -69,7 +76,8 @@ internal static class Roles
 
     /// <summary>
     /// A campaign of n1 succeeds whose canvass is out: <paramref name="promisers"/> promise, those of
-    /// <paramref name="inSync"/> synchronise, and all accept. Returns the effects of the activation.
+    /// <paramref name="inSync"/> synchronise, and all accept once the read leases have expired. Returns the effects
+    /// of the activation.
     /// </summary>
     public static Effect[] Succeed(
         this CoreKit kit, long epoch, MemberId[] promisers, MemberId[] inSync,
@@ -81,6 +89,7 @@ internal static class Roles
             .SelectMany(m => kit.Receive(m, Promise(epoch, before, contiguous, committed ?? contiguous))).ToArray();
         if (!promised.Any(Sends<Synchronize>)) kit.WaitFor(Sends<Synchronize>);
         foreach (var member in inSync) kit.Receive(member, new Synchronized(E(epoch), U(contiguous)));
+        if (kit.Core.TickDueAt is not null) kit.WaitFor(Sends<InstallView>);
         var effects = kit.DiskCatchesUp();
         return [.. effects, .. promisers.SelectMany(m => kit.Receive(m, new AcceptedView(E(epoch))))];
     }
@@ -89,7 +98,7 @@ internal static class Roles
     public static CoreKit PromiseTo(this CoreKit kit, int candidate, long epoch)
     {
         kit.Later(1000);
-        kit.Receive(candidate, new RequestPromise(E(epoch), E(0)));
+        kit.Receive(candidate, RequestPromise(epoch));
         kit.DiskCatchesUp();
         Assert.Equal(E(epoch), kit.Core.PromisedEpoch);
         return kit;
@@ -109,12 +118,13 @@ internal static class Roles
         throw new InvalidOperationException("nothing of the kind in five seconds");
     }
 
-    /// <summary>These members acknowledge the heartbeats among the effects.</summary>
+    /// <summary>These members acknowledge the heartbeats among the effects, and grant the read leases.</summary>
     public static void Acknowledge(this CoreKit kit, Effect[] effects, long contiguous, params int[] nodes)
     {
         // The first rounds of a view follow each other at once.
         while (effects.Length > 0)
         {
+            kit.GrantLease(effects, nodes);
             effects = [.. nodes.SelectMany(node => effects.SentTo(node).OfType<Heartbeat>()
                 .SelectMany(beat => kit.Receive(node, Ack(kit, beat.Epoch.Value, beat.Round, contiguous))))];
         }

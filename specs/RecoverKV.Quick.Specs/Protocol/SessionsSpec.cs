@@ -78,15 +78,24 @@ public sealed class SessionsSpec
     [Fact]
     public void R9_a_retry_of_what_an_earlier_tenure_left_in_the_log_is_not_logged_again()
     {
-        // n1 hands over to n2, which waits for the lease of n3 before it commits uid 3 of n1's tenure.
+        // n1 hands over to n2, whose view commits uid 3 of n1's tenure.
         var kit = Follower(2, log: 3, committed: 2);
         kit.Receive(1, new Handover(E(1)));
         kit.Succeed(2, [Member(1)], [Member(1)], View1(), contiguous: 3, committed: 2);
-        Assert.Equal((true, U(2)), (kit.Core.IsSequencer, kit.Core.Applied));
+        Assert.Equal((true, U(3)), (kit.Core.IsSequencer, kit.Core.Applied));
+        kit.Submit(Ann, R(3)).Exactly(Answers(Ann, 3));
+    }
+
+    [Fact]
+    public void R9_nor_is_one_that_arrives_before_the_replica_has_applied_it()
+    {
+        var kit = new SplitKit(log: 3, committed: 2);
+        kit.ToSequencer();
+        Assert.True(kit.Replica.Core.Applied < U(3));
         kit.Submit(Ann, R(3)).Nothing();
         kit.Submit(Bob, R(3)).Nothing();
-        var answered = kit.RunUntil(e => e is Effect.AnswerWrite, contiguous: 3, 1);
-        Assert.Equal(Text.Of(Answers(Bob, 3)), Text.Of(answered.Single(e => e is Effect.AnswerWrite)));
+        var answered = kit.Settle();
+        Assert.Equal(Text.Of(Answers(Bob, 3)), Text.Of(answered.Last(e => e is Effect.AnswerWrite)));
         Assert.DoesNotContain(answered, e => e is Effect.Journal);
     }
 

@@ -13,8 +13,17 @@ internal sealed class SplitKit
     private readonly Queue<SequencerOutput> _toReplica = new();
     private readonly Sequencer _sequencer;
 
-    /// <summary>The entries 1..<paramref name="log"/> are committed, and the members have read leases.</summary>
+    /// <summary>The entries 1..<paramref name="log"/> are committed, and the members are in service.</summary>
     public SplitKit(long log, Func<ProtocolOptions, ProtocolOptions>? options = null)
+        : this(log, log, options)
+    {
+        AcknowledgeHeartbeats(Settle(), log);
+        Wait(10);
+        Settle();
+    }
+
+    /// <summary>The view has just become active, which the sequencer has yet to hear.</summary>
+    public SplitKit(long log, long committed, Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
         var before = View1();
         Replica = CoreKit.Start(
@@ -22,10 +31,7 @@ internal sealed class SplitKit
         _sequencer = new Sequencer(Replica.Core.Options);
         Replica.WaitFor(Sends<Canvass>);
         MemberId[] others = [Member(2), Member(3)];
-        Route(Replica.Succeed(2, others, others, before, log));
-        AcknowledgeHeartbeats(Settle(), log);
-        Wait(10);
-        Settle();
+        Route(Replica.Succeed(2, others, others, before, log, committed));
     }
 
     public CoreKit Replica { get; }

@@ -96,9 +96,11 @@ public sealed class UpkeepSpec
         kit.Receive(1, new Append(E(1), new Batch(E(1), U(2), [Grant]), U(1)));
         kit.DiskCatchesUp();
         kit.Receive(1, new Handover(E(1)));
+        var start = kit.Now;
         kit.Succeed(2, [Member(3)], [Member(3)], View1(), contiguous: 2);
         // n1 has not promised: it may answer for a second, and the lease has half a second from then on.
-        Assert.Empty(Pass(kit, 1490, follower: 3));
+        Assert.Equal(start + Ms(1000), kit.Now);
+        Assert.Empty(Pass(kit, 490, follower: 3));
         Assert.IsType<EndLeases>(Assert.Single(Pass(kit, 20, follower: 3)));
     }
 

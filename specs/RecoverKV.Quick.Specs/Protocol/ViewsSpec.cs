@@ -64,7 +64,8 @@ public sealed class ViewsSpec
         kit.Receive(2, Beat(2, kit.Now)).Nothing();
         Assert.Equal(NodeMode.Ready, kit.Mode);
         kit.DiskCatchesUp().Exactly(To(2, new AcceptedView(E(2))));
-        kit.Receive(2, Beat(2, kit.Now)).Exactly(To(2, Ack(kit, 2, round: 1, contiguous: 3)));
+        kit.Receive(2, Beat(2, kit.Now)).Exactly(
+            To(2, Ack(kit, 2, round: 1, contiguous: 3)), To(1, Renewal(kit)), To(2, Renewal(kit)));
         Assert.Equal(NodeMode.Alive, kit.Mode);
     }
 

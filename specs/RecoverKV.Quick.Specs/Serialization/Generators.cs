@@ -69,6 +69,7 @@ internal static class Generators
             Lease = kept.Item2,
             FrameSize = kept.Item3,
             TrimmedAt = kept.Item4,
+            NotesLeases = kept.Item3 % 2 == 0,
         });
 
     private static readonly Gen<KeyRecord> ARecord = Gen.Select(
@@ -146,9 +147,11 @@ internal static class Generators
         [typeof(Canvass)] = Gen.Select(AnEpoch, AnEpoch, AnEpoch, PeerMessage (e, h, v) => new Canvass(e, h, v)),
         [typeof(CanvassReply)] =
             Gen.Select(AnEpoch, Gen.Bool, AnEpoch, PeerMessage (e, w, p) => new CanvassReply(e, w, p)),
-        [typeof(RequestPromise)] = Gen.Select(AnEpoch, AnEpoch, PeerMessage (e, h) => new RequestPromise(e, h)),
-        [typeof(Promise)] =
-            Gen.Select(AnEpoch, AView, AUid, AUid, PeerMessage (e, v, u, c) => new Promise(e, v, u, c)),
+        [typeof(RequestPromise)] = Gen.Select(
+            AnEpoch, AnEpoch, Gen.Bool, PeerMessage (e, h, a) => new RequestPromise(e, h) { AwaitsLeases = a }),
+        [typeof(Promise)] = Gen.Select(
+            AnEpoch, AView, AUid, AUid, Gen.Select(ANodeOrNone, ATime, (n, t) => new NotedLease(n, t)).Array[0, 3],
+            Gen.Bool, PeerMessage (e, v, u, c, l, lists) => new Promise(e, v, u, c) { Leases = lists ? l : null }),
         [typeof(Refuse)] = Gen.Select(AnEpoch, AnEpoch, PeerMessage (e, p) => new Refuse(e, p)),
         [typeof(Handover)] = Gen.Select(AnEpoch, Gen.Bool, PeerMessage (e, s) => new Handover(e, s)),
         [typeof(Synchronize)] =
@@ -169,6 +172,7 @@ internal static class Generators
                 Version = p.Item1,
                 WantsSurvey = p.Item2,
                 Exclusion = (Exclusion)p.Item3,
+                Binds = r % 2 == 0,
             }),
         [typeof(HeartbeatAck)] = Gen.Select(
             AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Select(Gen.Bool, Gen.Int),
@@ -190,10 +194,14 @@ internal static class Generators
                 : new Forwarded(Principal.Node, new LeaseRequest(r.Number, LeaseQuestion.KeepAlive, [7])))),
         [typeof(ForwardReply)] = Gen.Select(
             AnEpoch, AnAnswer, PeerMessage (e, a) => new ForwardReply(e, new(Principal.Node, new WriteReplies([a])))),
-        [typeof(Confirm)] = Gen.Select(Number, Number, PeerMessage (run, n) => new Confirm(run | 1, n)),
-        [typeof(ConfirmReply)] =
-            Gen.Select(AnEpoch, Number, Number, PeerMessage (e, run, n) => new ConfirmReply(e, run | 1, n)),
-        [typeof(ProbeReply)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new ProbeReply(e, n)),
+        [typeof(Confirm)] = Gen.Select(
+            AnEpoch, Number, Number, ATime, ATime,
+            PeerMessage (e, run, n, c, l) => new Confirm(run | 1, n) { Epoch = e, Clock = c, Lease = l }),
+        [typeof(ConfirmReply)] = Gen.Select(
+            AnEpoch, Number, Number, ATime, ATime,
+            PeerMessage (e, run, n, c, l) => new ConfirmReply(e, run | 1, n) { Clock = c, Lease = l }),
+        [typeof(ProbeReply)] =
+            Gen.Select(AnEpoch, Number, ATime, PeerMessage (e, n, u) => new ProbeReply(e, n) { Uptime = u }),
         [typeof(Fetch)] = Gen.Select(AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r)),
         [typeof(Entries)] =
             Gen.Select(AnEpoch, Number, ABatch.Array[0, 4], PeerMessage (e, i, b) => new Entries(e, i, b)),
@@ -215,10 +223,10 @@ internal static class Generators
         Converters = { new KeyConverter(), new ClientMessageConverter() },
     };
 
-    /// <summary>Every type that can be made of <typeparamref name="T"/>.</summary>
+    /// <summary>Every type that can be made of <typeparamref name="T"/>, except the stand-ins inside codecs.</summary>
     public static TheoryData<Type> TypesOf<T>() =>
         [.. typeof(T).Assembly.GetTypes()
-            .Where(t => t.IsSubclassOf(typeof(T)) && !t.IsAbstract && t != typeof(Unreadable))];
+            .Where(t => t.IsSubclassOf(typeof(T)) && !t.IsAbstract && !t.IsNested && t != typeof(Unreadable))];
 
     private sealed class ClientMessageConverter : JsonConverter<IClientMessage>
     {

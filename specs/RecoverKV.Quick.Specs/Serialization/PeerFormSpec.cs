@@ -134,6 +134,22 @@ public class PeerFormSpec
         new ForwardReply(new Epoch(7), new(Principal.Node, new WriteReplies([new(1, 2, WriteStatus.Busy, 0, [])]))),
     ];
 
+    // The fields of read leases need no version, because 0.5.0 skips them.
+    private static readonly PeerMessage[] ReadLeases =
+    [
+        new RequestPromise(new Epoch(8), new Epoch(7)) { AwaitsLeases = true },
+        new Promise(new Epoch(8), View, new Uid(301), new Uid(300)) { Leases = [] },
+        new Promise(new Epoch(8), View with { NotesLeases = true }, new Uid(301), new Uid(300))
+        {
+            Leases = [new(Two.Node, TimeSpan.FromMilliseconds(70)), new(NodeId.None, TimeSpan.FromSeconds(1))],
+        },
+        new InstallView(View with { NotesLeases = true }),
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 5, TimeSpan.FromHours(9)) { Binds = true },
+        new Confirm(5, 3) { Epoch = new Epoch(7), Clock = TimeSpan.FromHours(9), Lease = TimeSpan.FromSeconds(1) },
+        new ConfirmReply(new Epoch(7), 5, 3) { Clock = TimeSpan.FromHours(9), Lease = TimeSpan.FromSeconds(1) },
+        new ProbeReply(Epoch.Zero, 0) { Clock = TimeSpan.FromHours(9), Uptime = TimeSpan.FromMinutes(2) },
+    ];
+
     private static IEnumerable<Command> Commands()
     {
         yield return new GrantLease(7, 60_000);
@@ -201,6 +217,7 @@ public class PeerFormSpec
     [InlineData("peer-v3.txt")]
     [InlineData("peer-v8.txt")]
     [InlineData("peer-v9.txt")]
+    [InlineData("peer-v9-read-leases.txt")]
     public void Messages_of_each_version_are_read_and_written_as_ever(string file)
     {
         var messages = file switch
@@ -209,6 +226,7 @@ public class PeerFormSpec
             "peer-v3.txt" => Newer,
             "peer-v8.txt" => Version8,
             "peer-v9.txt" => Version9,
+            "peer-v9-read-leases.txt" => ReadLeases,
             _ => Transfers,
         };
         if (Environment.GetEnvironmentVariable("RECOVERKV_PEER_OUT") is { Length: > 0 } output)
@@ -219,13 +237,27 @@ public class PeerFormSpec
         {
             if (line.Split(' ') is not [_, var manifest, var bytes]) throw new FormatException(line);
             var read = PeerCodec.Decode(manifest, Convert.FromHexString(bytes));
-            var version = file is "peer-v3.txt" or "peer-v8.txt" or "peer-v9.txt" ? Header.VersionOf(message) : 2;
+            var version = file is "peer-v2.txt" or "peer-v2-transfers.txt" ? 2 : Header.VersionOf(message);
             Assert.Equal(Header with { Version = version }, read.Header);
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
             // What is written in a newer form by now is only read.
-            if (version == Header.VersionOf(message)) Assert.Equal(line, Line(message));
+            if (version == Header.VersionOf(message)) Assert.Equal((line, line), (Line(message), Line(read.Message)));
             else Assert.IsType<StatePage>(message);
         }
+    }
+
+    [Fact]
+    public void A_journal_event_with_a_view_that_notes_leases_is_read_and_written_as_ever()
+    {
+        const string file = "view-notes-leases.txt";
+        var fact = new ViewAccepted(View with { NotesLeases = true }, [], new Uid(299));
+        var written = Convert.ToHexStringLower(FactCodec.Encode(fact));
+        if (Environment.GetEnvironmentVariable("RECOVERKV_PEER_OUT") is { Length: > 0 } output)
+            System.IO.File.WriteAllLines(Path.Combine(output, file), [written]);
+        var committed = Assert.Single(System.IO.File.ReadAllLines(File(file)));
+        var read = Assert.IsType<ViewAccepted>(FactCodec.Decode("V", Convert.FromHexString(committed)));
+        Assert.Equal((Generators.Show(fact), true), (Generators.Show(read), read.View.NotesLeases));
+        Assert.Equal(committed, written);
     }
 
     [Fact]

@@ -47,6 +47,9 @@ public class SchemaSpec
             var read = Peer.Control.Parser.ParseFrom(PeerCodec.Encode(new PeerEnvelope(from, message)));
             Assert.Equal(ToSchema(from), read.Header);
             Assert.Equal(
+                ((Promise)message).Leases?.Select(lease => (lease.Holder.Name, lease.Left.Ticks)),
+                read.KnowsLeases ? read.Leases.Select(lease => (lease.Holder, lease.Left)) : null);
+            Assert.Equal(
                 Generators.Show(message), Generators.Show(ControlCodec.Decode(read.Message.Memory)));
         }, iter: 100);
 
@@ -138,6 +141,7 @@ public class SchemaSpec
                     Version = m.Version,
                     WantsSurvey = m.WantsSurvey,
                     Exclusion = (int)m.Exclusion,
+                    Binds = m.Binds,
                 };
             case HeartbeatAck m:
                 return new Peer.HeartbeatAck
@@ -181,11 +185,27 @@ public class SchemaSpec
                 var reply = ByteString.CopyFrom(ClientCodec.Encode(m.Reply).Written);
                 return new Peer.ForwardReply { Header = from, Epoch = epoch, Reply = reply };
             case Confirm m:
-                return new Peer.Probe { Header = from, Run = m.Run, Request = m.Number };
+                return new Peer.Probe
+                {
+                    Header = from,
+                    Epoch = epoch,
+                    Run = m.Run,
+                    Request = m.Number,
+                    Lease = m.Lease.Ticks,
+                    LeaseFrom = m.Clock.Ticks,
+                };
             case ConfirmReply m:
-                return new Peer.ProbeReply { Header = from, Epoch = epoch, Run = m.Run, Request = m.Number };
+                return new Peer.ProbeReply
+                {
+                    Header = from,
+                    Epoch = epoch,
+                    Run = m.Run,
+                    Request = m.Number,
+                    Lease = m.Lease.Ticks,
+                    LeaseFrom = m.Clock.Ticks,
+                };
             case ProbeReply m:
-                return new Peer.ProbeReply { Header = from, Epoch = epoch, Number = m.Number };
+                return new Peer.ProbeReply { Header = from, Epoch = epoch, Number = m.Number, Uptime = m.Uptime.Ticks };
             case Fetch m:
                 return new Peer.Fetch
                 {
@@ -329,6 +349,7 @@ public class SchemaSpec
             Sequencer = view.Sequencer.Name,
             FirstUid = view.FirstUid.Value,
             Lease = view.Lease.Ticks,
+            NotesLeases = view.NotesLeases,
             FrameSize = view.FrameSize,
             TrimmedAt = view.TrimmedAt.Value,
         };

@@ -10,8 +10,8 @@ namespace RecoverKV.Specs.Transcripts;
 
 /// <summary>
 /// Three nodes of the simulator in which only happens what is told to happen, and what they did as a text: sentences of
-/// who tells it, and between them each fact, message and answer, but for heartbeats. A message takes a millisecond, a
-/// disk less.
+/// who tells it, and between them each fact, message and answer, but for heartbeats and pings. A message takes a
+/// millisecond, a disk less.
 /// </summary>
 internal sealed partial class Transcript
 {
@@ -25,6 +25,7 @@ internal sealed partial class Transcript
         Func<ProtocolOptions, ProtocolOptions>? options = null, TimeSpan checkpoints = default, ulong seed = 1)
     {
         var defaults = new ProtocolOptions { Self = default, Nodes = [], Run = 0, Seed = 0 };
+        defaults = defaults with { ShortLease = TimeSpan.FromMilliseconds(100) };
         var scenario = Scenario.Draw(seed) with
         {
             Nodes = 3,
@@ -42,6 +43,7 @@ internal sealed partial class Transcript
             MaxMailboxDelay = TimeSpan.Zero,
             MeanBetweenCheckpoints = checkpoints,
             MajorityReaders = 0,
+            HasOlderNodes = false,
             UnequalLeases = false,
             UnequalQuotas = false,
             Options = options?.Invoke(defaults) ?? defaults,
@@ -97,6 +99,23 @@ internal sealed partial class Transcript
             if (says) _cluster.Network.Cut(node - 1, other.Index);
             if (hears) _cluster.Network.Cut(other.Index, node - 1);
         }
+    }
+
+    /// <summary>The node's machine stops, and its peers notice only silence.</summary>
+    public void PowerOff(int node)
+    {
+        Cut(node, says: true, hears: true);
+        Node(node).Crash();
+        Run(2);
+        Mend();
+    }
+
+    /// <summary>The node's process dies, and its connections end.</summary>
+    public void Kill(int node)
+    {
+        PowerOff(node);
+        foreach (var peer in _cluster.Nodes.Where(n => n != Node(node)))
+            peer.Input(core => core.Disconnected(peer.Clock, Node(node).Id));
     }
 
     /// <summary>All messages arrive again.</summary>
@@ -168,7 +187,7 @@ internal sealed partial class Transcript
     /// <summary>Takes the lines of a trace that tell something.</summary>
     private sealed partial class Lines(StringBuilder text) : StringWriter
     {
-        private static readonly string[] Dull = ["Heartbeat", "saved", "serve "];
+        private static readonly string[] Dull = ["Heartbeat", "Probe", "saved", "serve "];
 
         public override void WriteLine(string? value)
         {
@@ -180,8 +199,8 @@ internal sealed partial class Transcript
             text.Append(Numbers().Replace(line, "")).Append('\n');
         }
 
-        // Those that are drawn: of incarnations and of questions.
-        [GeneratedRegex("#[0-9a-f]{4}(?![0-9a-f])| ?#[0-9]{9,}|Id = [0-9]+, |Run = [0-9]+, ")]
+        // Those that are drawn: of incarnations, questions and clocks.
+        [GeneratedRegex("#[0-9a-f]{4}(?![0-9a-f])| ?#[0-9]{9,}|Id = [0-9]+, |Run = [0-9]+, |Clock = [0-9.:]+, ")]
         private static partial Regex Numbers();
     }
 }

@@ -13,6 +13,7 @@ public sealed class TranscriptSpec
     private static readonly Dictionary<string, Func<Transcript>> Transcripts = new()
     {
         ["fail-over"] = FailOver,
+        ["quick-fail-over"] = QuickFailOver,
         ["heal"] = Heal,
         ["dropped-member"] = DroppedMember,
         ["transfer"] = Transfer,
@@ -39,12 +40,11 @@ public sealed class TranscriptSpec
         story.Until(() => story.IsAnswered);
         story.Run(5);
 
-        story.Tell("Another write: both replicas have it on disk, but what they say of it is lost, and then n1 dies.");
+        story.Tell("Another write: both replicas have it on disk, but their responses are lost, and n1 loses power.");
         story.Cut(1, says: false, hears: true);
         story.Put(1, key: 1, value: 11);
         story.Run(20);
-        story.Node(1).Crash();
-        story.Mend();
+        story.PowerOff(1);
 
         story.Tell(
             "After a lease time without a word of n1 the others elect n2 (R1, R2). The write is in its log, so "
@@ -63,6 +63,25 @@ public sealed class TranscriptSpec
         story.Tell("n1 starts again, hears of the view that it missed, and is taken in by the next one (R8).");
         story.Node(1).Start();
         story.Until(() => Transcript.IsAlive(story.Node(1)));
+        return story;
+    }
+
+    private static Transcript QuickFailOver()
+    {
+        var story = new Transcript();
+        story.Run(5);
+        story.Tell("n1 leads. A read makes it ask for a read lease of 100 ms, which the others note and grant (R5).");
+        story.Get(1, key: 1);
+        story.Run(5);
+
+        story.Tell("Its process dies. The end of its connections starts an election, in which n2 goes first (R1).");
+        story.Kill(1);
+        story.Until(() => story.Node(2).Core!.TickDueAt is not null);
+
+        story.Tell("The promises list the lease of n1, which may be alive. n2 creates the view when it expires (R2).");
+        story.Run(120);
+        story.Put(2, key: 1, value: 10);
+        story.Until(() => story.IsAnswered);
         return story;
     }
 
@@ -89,6 +108,11 @@ public sealed class TranscriptSpec
     private static Transcript DroppedMember()
     {
         var story = new Transcript();
+        story.Run(5);
+        story.Tell("A read brings n3 a read lease (R5).");
+        story.Get(3, key: 1);
+        story.Run(5);
+
         story.Tell(
             "n3 is cut off. It has a lease, and may answer reads until that ends: nothing that it lacks commits "
             + "before (R5, R8).");
@@ -98,7 +122,7 @@ public sealed class TranscriptSpec
         story.Until(() => story.IsAnswered);
         story.Run(900);
 
-        story.Tell("n1 makes a view without it, waits for the end of that lease, and the write is done.");
+        story.Tell("That lease has expired. n1 makes a view without n3, and the write is done.");
         story.Until(() => story.Node(1).Core!.Applied.Value == 2);
 
         story.Tell("n3 knows nothing of this, but that its lease has ended.");

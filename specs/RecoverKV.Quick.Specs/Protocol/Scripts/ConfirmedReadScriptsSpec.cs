@@ -121,12 +121,13 @@ public sealed class ConfirmedReadScriptsSpec
     internal void After_a_pause_of_its_clock_a_node_takes_no_lease_that_was_in_flight(InjectedBugs bug)
     {
         var cluster = new LinkedCores(3, bug: bug);
-        var heartbeat = NextHeartbeatTo(cluster, 3);
+        var grants = cluster.Hold(packet => packet is { To: 3, Message: ConfirmReply });
+        cluster.Until(() => grants.Count == 2);
         Suspend(cluster, 3);
         Assert.True(cluster.HasReadLease(3));
         cluster.Input(3, (core, now) => core.ClockPaused(now));
         Assert.False(cluster.HasReadLease(3));
-        cluster.Deliver(heartbeat);
+        grants.ForEach(cluster.Deliver);
         bug.Causes("a stale read", IsStale(cluster.BeginRead(3, "latest")));
     }
 
@@ -146,7 +147,7 @@ public sealed class ConfirmedReadScriptsSpec
         var cluster = LinkedCores.Writing();
         cluster.Input(1, (core, now) => core.ClockPaused(now));
         Assert.True(cluster.Finds(1, "k") && cluster.Finds(2, "k"));
-        cluster.Until(() => cluster.HasReadLease(1), within: 300);
+        Assert.True(cluster.Finds(1, "k") && cluster.HasReadLease(1));
     }
 
     [Theory]
@@ -171,6 +172,19 @@ public sealed class ConfirmedReadScriptsSpec
         cluster.Execute(new GrantLease(7, 60_000));
         Assert.True(cluster.Finds(1, "k") && cluster.Finds(2, "k") && IsRenewed(cluster));
         Assert.NotEmpty(ignored);
+    }
+
+    [Fact]
+    public void A_keep_alive_asks_for_no_read_lease()
+    {
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
+        cluster.Execute(new GrantLease(7, 60_000));
+        Assert.False(cluster.Finds(1, "k"));
+        cluster.Wait(200);
+        var requests = cluster.Record(packet => packet.Message is Confirm);
+        Assert.True(IsRenewed(cluster));
+        Assert.Equal([TimeSpan.Zero], requests.Select(packet => ((Confirm)packet.Message).Lease).Distinct());
+        Assert.False(cluster.HasReadLease(1));
     }
 
     [Fact]

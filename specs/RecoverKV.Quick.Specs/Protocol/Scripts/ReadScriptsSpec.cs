@@ -8,20 +8,58 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 public sealed class ReadScriptsSpec
 {
     [Theory]
-    [ScriptOf(InjectedBugs.PromiseUnderLease)]
-    internal void A_voter_waits_out_the_lease_that_it_helped_to_grant(InjectedBugs bug)
+    [ScriptOf(InjectedBugs.NoWaitForLease, InjectedBugs.LeaseNeverEnds)]
+    internal void A_candidate_waits_out_a_lease_that_only_its_voter_knows(InjectedBugs bug)
     {
-        var cluster = WithWaitingCandidate(bug);
-        cluster.FailOver();
+        var cluster = Script.WithLeases(bug);
+        cluster.TakeLease(1, grantor: 3);
+        cluster.Sever(1);
+        cluster.UntilNextView();
         bug.CausesStaleRead(cluster, 1);
     }
 
     [Theory]
     [ScriptOf(InjectedBugs.LeaseForgottenInRestart)]
-    internal void A_voter_waits_out_the_lease_that_its_previous_run_helped_to_grant(InjectedBugs bug)
+    internal void A_lease_outlasts_a_restart_of_the_voter_that_granted_it(InjectedBugs bug)
     {
-        var cluster = WithWaitingCandidate(bug);
+        var cluster = Script.WithLeases(bug);
+        cluster.TakeLease(1, grantor: 3);
         cluster.RestartWith(3);
+        cluster.Sever(1);
+        cluster.UntilNextView();
+        bug.CausesStaleRead(cluster, 1);
+    }
+
+    [Theory]
+    [ScriptOf(InjectedBugs.LeaseExceedsView)]
+    internal void No_lease_is_longer_than_a_restarted_voter_assumes(InjectedBugs bug)
+    {
+        var cluster = new LinkedCores(
+            3, change: o => o with { ShortLease = Ms(20_000), RestInterval = Ms(5000) }, bug: bug);
+        cluster.TakeLease(1, grantor: 3);
+        // The rest keeps n1 in service without echoes.
+        cluster.Until(() => cluster[1].Core.IsResting);
+        cluster.RestartWith(3);
+        cluster.Sever(1);
+        cluster.UntilNextView();
+        bug.CausesStaleRead(cluster, 1);
+    }
+
+    [Theory]
+    [ScriptOf(InjectedBugs.LeaseGrantedAfterPromise)]
+    internal void A_voter_grants_no_lease_that_its_promise_did_not_list(InjectedBugs bug)
+    {
+        var cluster = Script.WithLeases(bug);
+        var views = cluster.Hold(packet => packet.Message is InstallView);
+        cluster.Sever(1);
+        cluster.Until(() => views.Count > 0);
+        cluster.CutOff.Clear();
+        cluster.Hold(packet => packet is not { From: 1 or 3, Message: Confirm or ConfirmReply });
+        cluster.BeginRead(1, "k");
+        cluster.Wait(10);
+        Assert.Equal((E(1), E(2)), (cluster[3].Core.View.Epoch, cluster[3].Core.PromisedEpoch));
+
+        cluster.StopHolding();
         cluster.FailOver();
         bug.CausesStaleRead(cluster, 1);
     }
@@ -41,13 +79,16 @@ public sealed class ReadScriptsSpec
 
     [Theory]
     [ScriptOf(InjectedBugs.LeaseFromArrival)]
-    internal void A_heartbeat_that_arrives_after_its_view_has_ended_gives_no_lease(InjectedBugs bug)
+    internal void Grants_that_arrive_after_their_view_has_ended_give_no_lease(InjectedBugs bug)
     {
-        var cluster = new LinkedCores(3, bug: bug);
-        var held = cluster.Hold(packet => packet.To == 3);
-        cluster.Until(() => cluster.InSync == "n1 n2" && !cluster.HasReadLease(3));
+        var cluster = Script.WithLeases(bug);
+        var grants = cluster.Hold(packet => packet.Message is ConfirmReply);
+        cluster.BeginRead(3, "k");
+        cluster.Until(() => grants.Count == 2);
+        cluster.Sever(3);
+        cluster.Put("without n3");
 
-        cluster.Deliver(held.First(packet => packet.Message is Heartbeat { LeaseRun: CoreKit.Run }));
+        grants.ForEach(cluster.Deliver);
         bug.CausesStaleRead(cluster, 3);
     }
 
@@ -61,43 +102,40 @@ public sealed class ReadScriptsSpec
         Assert.True(cluster.Finds(3, "load"));
 
         cluster.CutOff.Add(3);
-        cluster.Until(() => cluster.InSync == "n1 n2");
+        cluster.Until(() => cluster[1].Core.PromisedEpoch > E(1));
         Assert.True(cluster.HasReadLease(3));
         bug.CausesStaleRead(cluster, 3);
     }
 
     [Theory]
-    [ScriptOf(InjectedBugs.NoWaitForLease)]
-    internal void A_short_lease_from_a_partitioned_sequencer_ends_with_its_own(InjectedBugs bug)
+    [ScriptOf(InjectedBugs.MinorityGrantsLease)]
+    internal void A_partitioned_sequencer_alone_grants_no_lease(InjectedBugs bug)
     {
-        var cluster = new LinkedCores(5, lease: 3000, change: o => o with { ShortLease = Ms(3000) }, bug: bug);
-        cluster.Put("k");
-        cluster.Hold(packet => (packet.From is 1 or 5) != (packet.To is 1 or 5));
-        cluster.Until(() => !cluster[1].Core.HasReadLease(cluster[1].Now + Ms(1000)));
-        Assert.False(cluster.HasReadLease(5));
-        Assert.True(cluster.Finds(5, "k") && cluster.HasReadLease(5));
-
-        cluster.FailOver();
-        cluster.Put("l");
-        bug.Causes("a read lease that outlasts a commit without its holder", cluster.HasReadLease(5));
+        var cluster = Script.WithLeases(bug, members: 5);
+        cluster.AskForLease(5, grantor: 1);
+        cluster.Sever(5);
+        cluster.Sever(1);
+        cluster.UntilNextView();
+        bug.CausesStaleRead(cluster, 5);
     }
 
     [Theory]
     [ScriptOf(InjectedBugs.RemovedLeaseIgnored)]
     internal void The_lease_of_a_removed_member_is_waited_out(InjectedBugs bug)
     {
-        var cluster = new LinkedCores(4, lease: 3000, bug: bug) { CutOff = { 4 } };
+        var cluster = new LinkedCores(4, change: LinkedCores.OfNode, bug: bug);
+        Assert.True(!cluster.Finds(4, "k") && cluster.HasReadLease(4));
+        cluster.CutOff.Add(4);
         cluster.AskOnce(cluster.Request(MembershipAction.Remove, "n4"));
         cluster.UntilNextView();
-        Assert.Equal(("n1 n2 n3", true), (cluster.Members, cluster.HasReadLease(4)));
+        Assert.Equal("n1 n2 n3", cluster.Members);
         bug.CausesStaleRead(cluster, 4);
     }
 
-    [Theory]
-    [ScriptOf(InjectedBugs.NoWaitForLease)]
-    internal void Late_messages_of_a_stopped_run_do_not_give_up_the_lease_of_the_next(InjectedBugs bug)
+    [Fact]
+    public void Late_messages_of_a_stopped_run_do_not_give_up_the_lease_of_the_next()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var held = cluster.Hold(packet => packet is { From: 3, Message: HeartbeatAck or Leaving });
         cluster.Until(() => held.Count > 0);
         cluster.Input(3, (core, now) => core.Leave(now));
@@ -109,19 +147,19 @@ public sealed class ReadScriptsSpec
 
         cluster.CutOff.Add(3);
         held.ForEach(cluster.Deliver);
-        bug.CausesStaleRead(cluster, 3);
+        cluster.StaysInView(500);
+        InjectedBugs.None.CausesStaleRead(cluster, 3);
     }
 
-    [Theory]
-    [ScriptOf(InjectedBugs.NoWaitForLease)]
-    internal void A_replica_waits_out_the_leases_that_its_failed_sequencer_granted(InjectedBugs bug)
+    [Fact]
+    public void A_replica_waits_out_the_leases_of_a_view_whose_sequencer_has_failed()
     {
-        var cluster = new LinkedCores(3, lease: 3000, bug: bug) { CutOff = { 3 } };
+        var cluster = new LinkedCores(3, lease: 3000) { CutOff = { 3 } };
         cluster.Input(1, (core, now) => core.SequencerFailed(now));
         Assert.Equal((false, true), (cluster[1].Core.HasSequencer, cluster.HasReadLease(3)));
 
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 3);
+        InjectedBugs.None.CausesStaleRead(cluster, 3);
     }
 
     [Theory]
@@ -156,16 +194,5 @@ public sealed class ReadScriptsSpec
         cluster.StopHolding();
         cluster.Until(() => later() is { Status: ReadStatus.Done });
         bug.Causes("a stale read", later() is { Versions: [null] });
-    }
-
-    // n2 has been partitioned for a lease time and canvasses, while n3 has kept the lease of n1 valid.
-    private static LinkedCores WithWaitingCandidate(InjectedBugs bug)
-    {
-        var cluster = new LinkedCores(3, lease: 3000, change: o => o with { SilenceLimit = Ms(60_000) }, bug: bug);
-        var held = cluster.Hold(packet => packet.From == 2 || packet.To == 2);
-        cluster.Until(() => held.Any(packet => packet is { From: 2, Message: Canvass }));
-        Assert.True(cluster.HasReadLease(1));
-        cluster.StopHolding();
-        return cluster;
     }
 }

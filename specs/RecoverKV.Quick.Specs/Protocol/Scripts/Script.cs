@@ -10,6 +10,28 @@ internal static class Script
         hasOccurred == (bug != InjectedBugs.None),
         hasOccurred ? $"{violation}, without an injected bug" : $"{bug} did not cause {violation}");
 
+    /// <summary>Nodes whose read leases outlast a quick election, and end before an echo does.</summary>
+    public static LinkedCores WithLeases(InjectedBugs bug, int members = 3) =>
+        new(members, change: options => LinkedCores.OfNode(options) with { ShortLease = Given.Ms(500) }, bug: bug);
+
+    /// <summary>The node asks for a read lease, and only one member hears of it.</summary>
+    public static void AskForLease(this LinkedCores cluster, int node, int grantor)
+    {
+        var grants = cluster.Record(
+            packet => packet.Message is ConfirmReply { Lease.Ticks: > 0 },
+            isLost: packet => packet.Message is Confirm && packet.To != grantor);
+        cluster.BeginRead(node, "k");
+        cluster.Until(() => grants.Count > 0);
+        cluster.StopHolding();
+    }
+
+    /// <summary>The same, and that suffices.</summary>
+    public static void TakeLease(this LinkedCores cluster, int node, int grantor)
+    {
+        cluster.AskForLease(node, grantor);
+        Assert.True(cluster.HasReadLease(node));
+    }
+
     /// <summary>Writes a new key, and then reads it at the node. A correct node finds it, refuses or waits.</summary>
     public static void CausesStaleRead(this InjectedBugs bug, LinkedCores cluster, int node)
     {
