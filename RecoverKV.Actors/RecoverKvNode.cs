@@ -147,7 +147,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
         var log = sharedLog ?? settings.CreateLog(StandardStream.WriteLogLine);
-        if (host is null) WarnOfFronts(settings, log);
+        if (host is null) WarnOfSettings(settings, log);
         DataFolder? folder = null;
         try
         {
@@ -201,8 +201,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
             .RunAsync(_owner.End).ConfigureAwait(false);
     }
 
-    private static void WarnOfFronts(NodeSettings settings, NodeLogger log)
+    private static void WarnOfSettings(NodeSettings settings, NodeLogger log)
     {
+        foreach (var warning in settings.Warnings)
+            log.For(nameof(RecoverKvNode))(new LoggedEvent(LogEvents.SettingWarning, warning));
         (string Key, bool IsSet)[] fronts =
         [
             ("grpc.enabled", settings.Grpc.Enabled), ("actors.enabled", settings.ActorApi.Enabled),

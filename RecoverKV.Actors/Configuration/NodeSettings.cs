@@ -436,6 +436,7 @@ public sealed partial record NodeSettings
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),
         };
         CheckDurations(options);
+        FailOverWarnings.Add(read, options);
         return options;
     }
 

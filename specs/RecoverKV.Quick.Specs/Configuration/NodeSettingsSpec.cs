@@ -33,6 +33,25 @@ public class NodeSettingsSpec
         Assert.Equal(dropAfter, options.DropAfter.TotalMilliseconds);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("tolerated-delay = 1s, heartbeat-interval = 200ms")]
+    [InlineData("lease = 3s, read-lease = 100ms, drop-after = 100ms")]
+    [InlineData("lease = 3s, read-mode = majority, drop-after = off")]
+    [InlineData(
+        "lease = 3s",
+        "read-lease: it is off because lease is set, and so is the quick fail-over: writes wait about 3000ms .*100ms$",
+        "drop-after: it is off because lease is set, so writes wait 1000ms .* set drop-after = 100ms;")]
+    [InlineData("read-lease = off", "read-lease: it is off, and so is the quick fail-over")]
+    [InlineData("silence-limit = 5s, tolerated-delay = 1s", "drop-after: .* silence-limit is .* 5000ms .* = 3000ms;")]
+    [InlineData("lease = 3s, silence-limit = 3s, read-mode = majority", "drop-after: .* lease and silence-limit are")]
+    public void A_node_says_what_its_settings_have_turned_off(string settings, params string[] expected)
+    {
+        var warnings = With(settings).Warnings;
+        Assert.Equal(expected.Length, warnings.Count);
+        Assert.All(expected, (pattern, i) => Assert.Matches($"^recoverkv.{pattern}", warnings[i]));
+    }
+
     [Fact]
     public void The_defaults_are_those_of_the_protocol()
     {

@@ -55,6 +55,20 @@ public sealed class EmbeddedServerSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_bare_node_and_a_server_with_key_spaces_each_say_once_what_a_setting_has_turned_off()
+    {
+        const string warning = "recoverkv.read-lease: it is off because lease is set";
+        var hocon = Hocon("lease = 1s");
+        await using (await RecoverKvNode.StartAsync(NodeSettings.FromText(hocon) with { LoggerFactory = _log }))
+            await _log.UntilAsync(warning);
+        await using (var server = await RecoverKvServer.StartAsync(hocon, _log))
+        await using (var client = await RecoverKvClient.ConnectAsync(server.Endpoint))
+            await client.CreateSpaceAsync("team", new() { QuotaBytes = 16 << 20 });
+
+        Assert.Equal(2, (await _log.UntilAsync(warning)).AsSpan().Count(warning));
+    }
+
+    [Fact]
     public async Task A_node_that_is_set_to_join_another_cluster_does_not_serve_its_key_spaces()
     {
         const string secret = "secret = \"that of both clusters\"";
