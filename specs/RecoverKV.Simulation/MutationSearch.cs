@@ -148,7 +148,8 @@ internal static class MutationSearch
             or InjectedBugs.RevocationNotAwaited => run.HasUsers,
         InjectedBugs.ForwardedTwice or InjectedBugs.ForwardedNotAwaited => run.HasFronts,
         InjectedBugs.ForwardedAsOther => run.HasFronts && run.HasUsers,
-        InjectedBugs.LearnerVotes or InjectedBugs.OneMajorityOnly or InjectedBugs.OldViewReplayed => run.ChangesMembers,
+        InjectedBugs.LearnerVotes => IsFrequent(Faults.Membership, run) && run.MeanBetweenFaults.TotalSeconds < 1,
+        InjectedBugs.OneMajorityOnly or InjectedBugs.OldViewReplayed => run.ChangesMembers,
         InjectedBugs.AnyClusterTrusted => IsFrequent(Faults.OtherFolder, run),
         InjectedBugs.LossIgnored => IsFrequent(Faults.LostTail, run),
         InjectedBugs.SessionOrderLost =>
