@@ -9,8 +9,8 @@ namespace RecoverKV.Actors.Replica;
 
 /// <summary>
 /// Decides when a replica ticks. An idle replica is awake for each heartbeat anyway, so it ticks then. Its timer only
-/// has to notice that the heartbeats have stopped, and does so before it leaves the service. Used by the replica's actor
-/// only.
+/// has to notice that the heartbeats have stopped, and does so before it leaves the service. Used by the replica's
+/// actor only.
 /// </summary>
 internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan interval, TimeSpan startedAt)
 {
