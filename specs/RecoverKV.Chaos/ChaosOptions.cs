@@ -66,6 +66,10 @@ internal sealed record ChaosOptions
     /// <summary>Whether the nodes use no read leases.</summary>
     public bool NoLeases { get; init; }
 
+    /// <summary>The <c>node</c> command of an earlier release. With it, the run is a
+    /// <see cref="Faults.RollingUpgrade"/>, whatever its <see cref="Time"/>.</summary>
+    public string[]? UpgradeFrom { get; init; }
+
     /// <summary>The users of etcd's clients, one for each worker of a process.</summary>
     public string[] EtcdUsers => Auth ? [.. Enumerable.Range(1, Workers).Select(n => $"user{n}")] : [];
 

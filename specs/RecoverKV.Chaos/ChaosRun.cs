@@ -58,7 +58,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             + (options.NoLeases ? "\nread-mode = majority\n" : "")
             + (options.Archive ? await archive.PrepareAsync(options.Time) : "");
         await using var cluster = await ChaosCluster.StartAsync(
-            options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside);
+            options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside,
+            options.UpgradeFrom);
         var kinds = Injector.Possible(cluster).Where(Wanted).ToList();
         if (kinds.Count == 0) throw new ChaosException("this machine can do none of these faults");
         await output.WriteLineAsync(
@@ -72,7 +73,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         companions.Start();
         var clients = await LoadClients.StartAsync(cluster, options, _folder, output);
         var nemesis = new Nemesis(cluster, new Random(options.Seed), kinds, output);
-        await nemesis.RunAsync(DateTime.UtcNow + options.Time, cancellation);
+        if (options.UpgradeFrom is { } release) await new RollingUpgrade(cluster, nemesis, output).RunAsync(release);
+        else await nemesis.RunAsync(DateTime.UtcNow + options.Time, cancellation);
 
         var violations = new List<string>();
         if (nemesis.Violation is { } violation) violations.Add(violation);

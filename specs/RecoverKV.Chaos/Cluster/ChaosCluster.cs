@@ -76,16 +76,17 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <param name="settings">Further lines of each one's configuration.</param>
     /// <param name="etcd">Whether they serve etcd's API.</param>
     /// <param name="outside">How many more can be added later.</param>
+    /// <param name="release">Their first <see cref="ChaosNode.Release"/>.</param>
     public static async Task<ChaosCluster> StartAsync(
         int count, string folder, IChaosNetwork network, Preloads preloads, bool tls, string settings = "",
-        bool etcd = false, int outside = 0)
+        bool etcd = false, int outside = 0, string[]? release = null)
     {
         var folders = Enumerable.Range(1, count + outside).Select(n => Path.Combine(folder, $"node{n}")).ToList();
         var disks = await Disks.CreateAsync(folders);
         var certificates = tls ? new ChaosTls(folder, network, folders.Count) : null;
         var cluster = new ChaosCluster(
             network, disks, preloads, certificates,
-            [.. folders.Select((f, i) => new ChaosNode(i + 1, f, network, preloads))], settings);
+            [.. folders.Select((f, i) => new ChaosNode(i + 1, f, network, preloads) { Release = release })], settings);
         (cluster._nodes, cluster._servesEtcd) = ([.. cluster.All.Take(count)], etcd);
         foreach (var node in cluster.Nodes)
         {

@@ -28,6 +28,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     /// <summary>Whether it only hosts key spaces, and never becomes a member.</summary>
     public bool IsSpare { get; set; }
 
+    /// <summary>The <c>node</c> command of the earlier release that it starts with; null for this one.</summary>
+    public string[]? Release { get; set; }
+
     public string Data => Path.Combine(folder, "data");
 
     /// <summary>Where it keeps its data; a disk of its own where that can be made.</summary>
@@ -70,7 +73,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     {
         if (IsRunning) return;
         var start = Commands.Of(network.AtNode(number,
-            Commands.Program("recoverkv", "node", "--config", ConfigFile, "--stop-with-stdin")));
+            [.. Release ?? Commands.Program("recoverkv", "node"), "--config", ConfigFile, "--stop-with-stdin"]));
         if (preloads.All.Length > 0) start.Environment["LD_PRELOAD"] = preloads.All;
         if (preloads.SlowDisk is not null) start.Environment["RECOVERKV_SLOW_DISK"] = DiskFile;
         if (preloads.FakeTime is not null)

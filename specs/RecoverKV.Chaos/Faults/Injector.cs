@@ -36,9 +36,9 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
 
     /// <summary>Begins a fault.</summary>
     /// <returns>To whom; null if it cannot be done now.</returns>
-    public async Task<string?> InjectAsync(FaultKind kind)
+    public async Task<string?> InjectAsync(FaultKind kind, ChaosNode? target = null)
     {
-        var node = Target();
+        var node = target ?? Target();
         switch (kind)
         {
             case FaultKind.KillOne:

@@ -60,14 +60,14 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
     }
 
     /// <summary>Injects and heals one fault. Returns false after a <see cref="Violation"/>.</summary>
-    public async Task<bool> RoundAsync(FaultKind kind)
+    public async Task<bool> RoundAsync(FaultKind kind, ChaosNode? target = null)
     {
         var injected = MonotonicClock.Now;
         var faults = new List<FaultKind> { kind };
         await using var change = kind.IsChange() ? await MembershipChange.PrepareAsync(cluster, kind, random) : null;
         var detail = change is not null ? await DisturbAsync(change, faults)
             : kind.IsChange() ? null
-            : await InjectAsync(faults);
+            : await InjectAsync(faults, target);
         await _injector.HealAsync();
         var healed = MonotonicClock.Now;
         Violation = _injector.Violation ?? (change is null ? null : await change.FinishAsync());
@@ -83,9 +83,9 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
         return true;
     }
 
-    private async Task<string?> InjectAsync(List<FaultKind> faults)
+    private async Task<string?> InjectAsync(List<FaultKind> faults, ChaosNode? target)
     {
-        if (await _injector.InjectAsync(faults[0]) is not { } detail) return null;
+        if (await _injector.InjectAsync(faults[0], target) is not { } detail) return null;
         await HoldAsync();
         if (!faults[0].Combines() || random.NextDouble() >= 0.25) return detail;
         var other = kinds[random.Next(kinds.Count)];

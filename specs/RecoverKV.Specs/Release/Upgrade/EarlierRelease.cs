@@ -29,6 +29,17 @@ internal sealed record EarlierRelease(string Version, string Program, string App
     /// <summary>Builds the application in a folder, and the release unless the user's cache has it.</summary>
     public static async Task<EarlierRelease> BuildAsync(string version, TemporaryFolder folder)
     {
+        var program = await BuildProgramAsync(version, folder);
+        await BuildAsync(
+            Path.Combine(Repository.Root, "specs", "released-client"), folder.File("application"),
+            $"-p:ReleaseDirectory={Path.GetDirectoryName(program)}", $"-p:ReleaseName={version}",
+            "--artifacts-path", folder.File("artifacts"));
+        return new(version, program, folder.File("application", "released-client.dll"));
+    }
+
+    /// <summary>Builds only the release, and returns its <see cref="Program"/>.</summary>
+    public static async Task<string> BuildProgramAsync(string version, TemporaryFolder folder)
+    {
         var commit = Commits[version];
         Assert.True(HasCommit(commit), $"{version} needs git and commit {commit}; try `git fetch --unshallow`.");
         var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } set
@@ -46,11 +57,7 @@ internal sealed record EarlierRelease(string Version, string Program, string App
             Directory.Move(unfinished, release);
         }
 
-        await BuildAsync(
-            Path.Combine(Repository.Root, "specs", "released-client"), folder.File("application"),
-            $"-p:ReleaseDirectory={release}", $"-p:ReleaseName={version}",
-            "--artifacts-path", folder.File("artifacts"));
-        return new(version, Path.Combine(release, "recoverkv.dll"), folder.File("application", "released-client.dll"));
+        return Path.Combine(release, "recoverkv.dll");
     }
 
     private static bool HasCommit(string commit)

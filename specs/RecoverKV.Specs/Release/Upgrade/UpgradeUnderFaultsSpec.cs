@@ -1,0 +1,44 @@
+using RecoverKV.Chaos;
+using RecoverKV.Chaos.Faults;
+using Xunit.Abstractions;
+
+namespace RecoverKV.Specs.Release;
+
+/// <summary>A chaos run through a <see cref="RollingUpgrade"/> from 0.5.0, whose read leases follow other rules. The
+/// clients of etcd's API read at each node in turn.</summary>
+[Trait(Tier.Name, Tier.Full)]
+public sealed class UpgradeUnderFaultsSpec(ITestOutputHelper output)
+{
+    [EarlierReleaseFact]
+    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync();
+
+    [EarlierReleaseFact]
+    public Task So_they_do_if_the_old_nodes_take_long_leases() => RunAsync("--set", "recoverkv.read-lease=off");
+
+    private async Task RunAsync(params string[] arguments)
+    {
+        using var folder = new TemporaryFolder();
+        var options = new ChaosOptions
+        {
+            UpgradeFrom = ["dotnet", await EarlierRelease.BuildProgramAsync("0.5.0", folder), "node", .. arguments],
+            Kinds = RollingUpgrade.Kinds,
+            Clients = 1,
+            EtcdClients = 1,
+            Workers = 8,
+            Contenders = 0,
+        };
+        using var log = new StringWriter();
+        try
+        {
+            var result = await new ChaosRun(options, TextWriter.Synchronized(log)).RunAsync(CancellationToken.None);
+            output.WriteLine(ChaosReport.Text(options, result));
+            Assert.True(result.Outcome.HasPassed, $"{result.Outcome}: {string.Join('\n', result.Violations)}");
+            // Six restarts, and twelve faults in each of the four mixed states.
+            Assert.Equal(6 + 4 * 12, result.Faults.Count);
+        }
+        finally
+        {
+            output.WriteLine(log.ToString());
+        }
+    }
+}
