@@ -62,6 +62,9 @@ public sealed class ShippedConfigurationsSpec
             if (name is not ("single" or "local")) changes.Add($"node={node}");
             if (grpc) changes.Add("grpc.enabled=on");
             settings = NodeConfig.Load(InRepository(file), [.. changes.Select(c => $"recoverkv.{c}")]);
+            // As a node's own file, the reference sets `lease`, which turns the quick fail-over off.
+            var options = settings.ProtocolOptions(Guid.Empty, run: 1, seed: 1);
+            Assert.Equal(name == "defaults", options is { HasLongLeases: true } or { DropAfter.Ticks: 0 });
             await nodes.StartAsync(settings);
         }
 

@@ -50,7 +50,7 @@ public sealed class ApplyingSpec
             left = state.Keys.Keys.Count;
             _kit.Later(200);
             var beat = Beat(1, _kit.Now, _uid) with { Round = steps + 1 };
-            Assert.IsType<HeartbeatAck>(Assert.Single(_kit.Receive(1, beat).SentTo(1)));
+            Assert.IsType<HeartbeatAck>(Assert.Single(_kit.Receive(1, beat).SentTo(1), m => m != Renewal(_kit)));
             Assert.Equal((NodeMode.Alive, revision, Keys + 2), (_kit.Mode, state.Revision, _kit.Core.KeyCount));
         }
 
