@@ -54,10 +54,6 @@ public sealed partial class ReplicaCore
     /// <summary>When the read lease ends that an election waits for. A tick at that moment continues it.</summary>
     internal TimeSpan? TickDueAt => _parts.Election.AwaitedLease?.End;
 
-    /// <summary>Whether an election has just interrupted the service, which is likely to resume in a moment.</summary>
-    internal bool IsChangingView(TimeSpan now) => now - _parts.ElectionTimer.ChangedAt < _parts.Log.LeaseTime / 2
-        && _parts.Log.IsInSync && (_parts.ElectionTimer.HasLostSequencer || !Serves(now));
-
     /// <summary>R11: whether its disk is known to lack something.</summary>
     internal bool HasLostData => _parts.Service.DataLoss is not null;
 

@@ -51,7 +51,8 @@ end: do
     }
     /* A promise to another candidate, or one that is lost. */
     :: d_step { !Has(isOld, m) -> promised = promised | (1 << m); when(m == holder, lease = 0) }
-    /* Where either side is 0.5.0, there is no list. A candidate of 0.5.0 has restarted, so it does not continue a
+    /* The sequencer goes by its own list alone.
+       Where either side is 0.5.0, there is no list. A candidate of 0.5.0 has restarted, so it does not continue a
        tenure. After a handover it waits before its first commit, which counts as the creation of its view here. */
     :: d_step {
         (!(Has(isOld, m) || Has(isOld, candidate)) || !noted[m] || (HasAuthority && (m != 0 || isHandover))
@@ -60,7 +61,7 @@ end: do
         when(m == holder, lease = 0);
         if
         :: Has(isOld, m) || Has(isOld, candidate) -> when(isHandover && !Bug(UnlistedLeasesIgnored), wait = LEASE)
-        :: else -> wait = Max(wait, noted[m])
+        :: else -> when(candidate != 0 || m == 0, wait = Max(wait, noted[m]))
         fi;
         skip
     }

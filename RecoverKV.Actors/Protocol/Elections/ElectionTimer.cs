@@ -25,9 +25,6 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     /// <summary>Whether it supports no other candidate. That serves stability, and not safety.</summary>
     public bool HearsSequencer => !HasLostSequencer && context.Now - LastHeartbeat < log.LeaseTime;
 
-    /// <summary>When it last lost its sequencer, promised an epoch or accepted a view.</summary>
-    public TimeSpan ChangedAt { get; set; } = Times.Never;
-
     /// <summary>How many members go first: those between the sequencer and this one in the list.</summary>
     public int Rank => RankOf(context.Self.Node);
 
@@ -74,7 +71,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     {
         var turn = log.View.InSync.Count(node => !isGone(node) && (!log.IsInSync || RankOf(node) < Rank));
         (_dueAt, _roundTrips) = (context.Now + turn * _options.ElectionRankDelay, turn);
-        (HasLostSequencer, ChangedAt, _candidateHeardAt) = (true, context.Now, Times.Never);
+        (HasLostSequencer, _candidateHeardAt) = (true, Times.Never);
     }
 
     /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that

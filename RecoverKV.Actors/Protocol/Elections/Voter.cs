@@ -197,7 +197,6 @@ internal sealed class Voter(
     private void LeaveEpoch(bool isForSelf)
     {
         if (!isForSelf) control.StepDown();
-        timer.ChangedAt = context.Now;
         reads.EndLease();
         synchronization.End();
     }
