@@ -169,7 +169,7 @@ internal sealed class ClientCore
         PendingRequests.Close(reason);
     }
 
-    // A node has announced that it serves in a new view, or has named another sequencer. That ends all pauses.
+    // A node has announced that it serves in a new view, or has named another sequencer. That ends the pauses of calls.
     private void Resume(NodeRoute? from, long now)
     {
         from?.Serves();

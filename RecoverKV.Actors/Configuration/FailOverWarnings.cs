@@ -24,10 +24,11 @@ internal static class FailOverWarnings
 
         if (options.DropAfter == TimeSpan.Zero && read.IsAuto("drop-after"))
         {
+            var wait = Times.Max(options.SilenceLimit, options.HasLongLeases ? options.Lease : null);
             var usual = Times.Max(TimeSpan.FromMilliseconds(100), 3 * options.ToleratedDelay);
             read.Warn(
                 "drop-after",
-                $"it is off because {causes} set, so writes wait {SettingsReader.ShowDuration(options.SilenceLimit)} "
+                $"it is off because {causes} set, so writes wait {SettingsReader.ShowDuration(wait)} "
                 + $"for a failed follower. To turn it on, set drop-after = {SettingsReader.ShowDuration(usual)}; to "
                 + "keep it off without this warning, set drop-after = off");
         }

@@ -45,6 +45,7 @@ internal sealed class WatchSession(
     private long _revision;
     private long _notifyAt = Environment.TickCount64 + NotifyMilliseconds;
     private long? _interruptedAt;
+    private Task? _resumption;
     private bool _wantsProgress;
 
     private enum Timer
@@ -260,6 +261,7 @@ internal sealed class WatchSession(
         CountPartial(-watch.PartialChanges);
         _byNativeId.Remove(watch.NativeId);
         _byNativeId.Add(++_lastNativeId, watch);
+        _resumption = backend.Resumption;
         _connection!.Send(watch.Start(_lastNativeId));
     }
 
@@ -357,7 +359,7 @@ internal sealed class WatchSession(
 
     private async Task RetryLaterAsync()
     {
-        await Backend.PauseAsync(5 * Backend.RetryPause, backend.Resumption, default);
+        await Backend.PauseAsync(5 * Backend.RetryPause, _resumption, default);
         Post(Timer.Retry);
     }
 

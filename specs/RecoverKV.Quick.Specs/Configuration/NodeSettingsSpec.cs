@@ -41,7 +41,7 @@ public class NodeSettingsSpec
     [InlineData(
         "lease = 3s",
         "read-lease: it is off because lease is set, and so is the quick fail-over: writes wait about 3000ms .*100ms$",
-        "drop-after: it is off because lease is set, so writes wait 1000ms .* set drop-after = 100ms;")]
+        "drop-after: it is off because lease is set, so writes wait 3000ms .* set drop-after = 100ms;")]
     [InlineData("read-lease = off", "read-lease: it is off, and so is the quick fail-over")]
     [InlineData("silence-limit = 5s, tolerated-delay = 1s", "drop-after: .* silence-limit is .* 5000ms .* = 3000ms;")]
     [InlineData("lease = 3s, silence-limit = 3s, read-mode = majority", "drop-after: .* lease and silence-limit are")]

@@ -70,7 +70,8 @@ public sealed class ShortNodeSpec
         Assert.Contains("the disk of node1 is full", refusal.Message);
         await AssertServesAndRecoversAsync(admin, steady, growing);
         Assert.Contains("NodeNearlyFull", node.Log);
-        Assert.DoesNotMatch("JournalWrite|CheckpointFailed|space steady: The disk is full", node.Log);
+        Assert.DoesNotMatch("JournalWrite|CheckpointFailed", node.Log);
+        Assert.False(node.Log.Contains("space steady: The disk is full", StringComparison.Ordinal), node.Log);
     }
 
     [NamespaceFact("--mount")]
