@@ -7,7 +7,10 @@ namespace RecoverKV.Simulation.Cluster;
 /// given nodes. The write opens a session, which needs no space.</summary>
 internal sealed class ProgressProbe(SimulatedCluster cluster, Prng random) : SimulatedClient(0)
 {
+    private const int MaxBusyReads = 100;
+
     private ClientOperation? _operation;
+    private int _busyReads;
     private TimeSpan _nextAt;
 
     /// <summary>The time between attempts.</summary>
@@ -57,6 +60,9 @@ internal sealed class ProgressProbe(SimulatedCluster cluster, Prng random) : Sim
 
     public override void Answer(SimulatedNode node, ReplicaCore core, Attempt attempt, ReadAnswer answer)
     {
+        // A replica that serves may have room for a single waiting read, which the clients can keep taking.
+        if (answer.Status == ReadStatus.Busy && ++_busyReads == MaxBusyReads)
+            cluster.Scheduler.After(TimeSpan.Zero, () => Array.ForEach(cluster.Clients, client => client.Finish()));
         if (attempt.Operation != _operation || answer.Status != ReadStatus.Done) return;
         (_operation, _nextAt) = (null, cluster.Scheduler.Now + cluster.Scenario.Options.Lease);
         Successes++;
