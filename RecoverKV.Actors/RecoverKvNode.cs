@@ -374,7 +374,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
             // A running replica cannot resize this log, so it must fit into the share of the smallest quota.
             walQuota: DiskQuota.ShareOf(
                 folder.Path, host.Runtime.DiskShare?.Invoke(SpaceDisk.MinQuota) ?? settings.Quota.Disk));
-        storage.OfType<CheckpointSetup>().Single().LoadAhead();
+        var checkpoint = storage.OfType<CheckpointSetup>().Single();
+        checkpoint.Loaded = host.Space.Loaded;
+        checkpoint.LoadAhead();
         var setup = ActorSystemSetup.Create(
             [BootstrapSetup.Create().WithConfig(host.Runtime.Akka(settings)), context, log, metrics, host, .. storage]);
         try

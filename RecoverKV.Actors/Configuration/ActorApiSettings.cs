@@ -10,9 +10,6 @@ internal sealed record ActorApiSettings
     /// <summary>The port of the first node of <c>recoverkv up</c>, and the default of a node file.</summary>
     public const int DefaultPort = 14071;
 
-    // What a watch holds while its subscriber is slow.
-    private const int BytesPerWatch = 512 * 1024;
-
     /// <summary>Whether the node serves the API.</summary>
     public required bool Enabled { get; init; }
 
@@ -62,10 +59,10 @@ internal sealed record ActorApiSettings
             Tls = FrontTls.Read(
                 read, "actors", "The actor API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("actors.port-in-use", SettingsReader.FailWarn),
-            MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
+            MaxRequests = memory.FitCount(read, "actors.max-requests", 1_000_000, memory.MaxRequests),
             MaxWatches = read.IsAuto("actors.max-watches")
-                ? (int)Math.Min(1024, 4 * memory.Events / BytesPerWatch)
-                : read.Int("actors.max-watches", 1, 65_536),
+                ? (int)Math.Min(1024, memory.MaxActorWatches)
+                : memory.FitCount(read, "actors.max-watches", 65_536, memory.MaxActorWatches),
             User = read.User("actors.user"),
         };
     }

@@ -16,6 +16,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     // What a process takes without data and clients.
     private const long Base = 128 * MiB;
 
+    // The ratio of the smallest limit to the default frame size.
+    private const long FramesInLimit = 64;
+
     /// <summary>The memory of the container, or else of the machine.</summary>
     public static long Machine { get; } = MachineOf(GC.GetGCMemoryInfo());
 
@@ -30,6 +33,21 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
 
     /// <summary>The key history. Under load it takes up to twice as much until it is compacted.</summary>
     public long History => OfWrites(16, 4 * MiB, 64 * MiB);
+
+    /// <summary>The key histories of all spaces, beside a full <see cref="Quota"/>.</summary>
+    public long AllHistory => OfWrites(10, 2 * History, long.MaxValue) + 8 * MiB;
+
+    /// <summary>Up to where replicas may fill the heap with writes that were admitted without them.</summary>
+    public long Ceiling => (Quota + Heap) / 2;
+
+    /// <summary>The most that a setting can give to one buffer.</summary>
+    public long MaxBuffer => OfWrites(32, Math.Max(8 * MiB, 2L * FrameSize), long.MaxValue);
+
+    /// <summary>The most requests that a setting can let wait. Each takes about 512 bytes beside its content.</summary>
+    public long MaxRequests => MaxBuffer / 512;
+
+    /// <summary>The most watches of the actor API. One whose subscriber is slow holds 512 KiB.</summary>
+    public long MaxActorWatches => Share(4 * MiB, 32, long.MaxValue);
 
     /// <summary>Committed entries that are kept for peers.</summary>
     public long Log => OfWrites(64, MiB, 16 * MiB);
@@ -82,17 +100,45 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The lowest valid limit whose <see cref="Quota"/> is at least this one.</summary>
     public static long LimitFor(long quota) => Math.Max(2 * Base, Base + (quota + 1) / 2 * 5);
 
+    /// <summary>Reads a size, and lowers it with a warning if it is too large for this node. Null for auto.</summary>
+    public long? FitSize(SettingsReader read, string path, long least, long most, long fitting)
+    {
+        var size = read.SizeOrAuto(path, least, most);
+        if (size is null || size <= fitting) return size;
+        WarnOfExcess(read, path, SettingsReader.ShowSize(size.Value), $"{fitting / MiB}MiB");
+        return fitting;
+    }
+
+    /// <summary>The same for a positive number.</summary>
+    public int FitCount(SettingsReader read, string path, int most, long fitting)
+    {
+        var count = read.Int(path, 1, most);
+        if (count > fitting) WarnOfExcess(read, path, $"{count}", $"{fitting}");
+        return (int)Math.Min(count, fitting);
+    }
+
     /// <param name="read">The settings.</param>
+    /// <param name="machine">See <see cref="Machine"/>.</param>
     /// <param name="sharers">How many nodes share the machine.</param>
     /// <param name="frameSize">The largest message.</param>
     /// <exception cref="InvalidSettingsException">The limit is invalid.</exception>
-    public static MemoryBudget Read(SettingsReader read, int sharers, int frameSize)
+    public static MemoryBudget Read(SettingsReader read, long machine, int sharers, int frameSize)
     {
-        if (read.IsAuto(Path)) return new MemoryBudget(Machine / sharers, frameSize);
-        var limit = read.Size(Path, 2 * Base, 1024 * 1024 * 1024 * MiB);
-        if (limit > Machine) read.Warn(Path, $"this process has only {SettingsReader.ShowSize(Machine)}");
-        return new MemoryBudget(limit, frameSize) { IsExplicit = true };
+        var given = read.SizeOrAuto(Path, 2 * Base, 1024 * 1024 * 1024 * MiB);
+        if (given > machine)
+            read.Warn(Path, $"this process has only {SettingsReader.ShowSize(machine)}, which is used instead");
+        var limit = Math.Min(given ?? machine / sharers, machine);
+        // It cannot be lowered, because all nodes must agree on it.
+        if (FramesInLimit * frameSize > Math.Max(limit, 2 * Base))
+            read.Warn(
+                "frame-size",
+                $"many messages of this size at once need {FramesInLimit * frameSize / MiB}MiB of memory, but this "
+                + $"node has {limit / MiB}MiB (recoverkv.{Path})");
+        return new MemoryBudget(limit, frameSize) { IsExplicit = given is not null };
     }
+
+    private void WarnOfExcess(SettingsReader read, string path, string given, string used) => read.Warn(
+        path, $"{given} is too much for a node with {Limit / MiB}MiB of memory (recoverkv.{Path}); using {used}");
 
     // Where the heap is limited, .NET reports that limit as the available memory. The threshold is 90% of the whole.
     private static long MachineOf(GCMemoryInfo gc)

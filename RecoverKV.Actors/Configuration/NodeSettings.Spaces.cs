@@ -60,6 +60,7 @@ public sealed partial record NodeSettings
                 WaitingBytes = Math.Min(Protocol.WaitingBytes, memory.WaitingWrites),
                 WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
                 CatchUpBytes = memory.CatchUp,
+                FetchesInFlight = (int)Math.Min(Protocol.FetchesInFlight, memory.CatchUp / Protocol.FetchBytes),
                 WatchBytes = memory.Watches,
             },
         };

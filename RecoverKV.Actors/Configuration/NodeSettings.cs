@@ -185,7 +185,10 @@ public sealed partial record NodeSettings
 
     /// <summary>Checks the settings.</summary>
     /// <exception cref="InvalidSettingsException">One of them is missing, unknown or makes no sense.</exception>
-    public static NodeSettings Load(Config config)
+    public static NodeSettings Load(Config config) => LoadOn(MemoryBudget.Machine, config);
+
+    /// <summary>Checks the settings for a machine with this much memory.</summary>
+    internal static NodeSettings LoadOn(long machine, Config config)
     {
         var read = new SettingsReader(config, Reference);
         var listed = ReadMembers(read);
@@ -201,9 +204,16 @@ public sealed partial record NodeSettings
         var frameSize = (int)read.Size("frame-size", ClientLimits.FrameBytesLeast, ClientLimits.FrameBytesMost);
         var (limits, smallLimits) = SizeLimits.Read(read, frameSize);
         var sharers = members.Count(m => m.Host == self.Host);
-        var memory = MemoryBudget.Read(read, sharers, frameSize);
+        var memory = MemoryBudget.Read(read, machine, sharers, frameSize);
         var quota = QuotaSettings.Read(read, sharers, memory);
-        var history = Math.Min(read.SizeOrAuto("history.keep-bytes", 0, MaxBuffer) ?? memory.History, quota.Memory / 4);
+        var history = Math.Min(
+            memory.FitSize(read, "history.keep-bytes", 0, MaxBuffer, memory.Quota / 4) ?? memory.History,
+            quota.Memory / 4);
+        if (pool.MemoryFactor > 1)
+            read.Warn(
+                "overbook.memory",
+                $"whatever the key spaces reserve, this node has {memory.Quota >> 20}MiB for keys and values. Beyond "
+                + "that, it refuses writes or leaves replicas stopped");
 
         return new NodeSettings
         {
@@ -395,6 +405,8 @@ public sealed partial record NodeSettings
         var frameSize = memory.FrameSize;
         var requests = read.Int("batch.requests", 1, Batch.MostRequests);
         var mostBatch = frameSize - FrameOverhead;
+        var fetchBytes = (int)read.Size("fetch.bytes", 1, mostBatch);
+        long? Buffer(string path, long least) => memory.FitSize(read, path, least, MaxBuffer, memory.MaxBuffer);
         var options = new ProtocolOptions
         {
             Self = default,
@@ -418,17 +430,17 @@ public sealed partial record NodeSettings
             BatchRequests = requests,
             BatchBytes = (int)read.Size("batch.bytes", 1, Math.Max(1, mostBatch - (long)RequestOverhead * requests)),
             BatchesInFlight = read.Int("batch.in-flight", 1, 64),
-            WaitingRequests = read.Int("waiting.requests", 1, 1_000_000),
-            WaitingBytes = read.SizeOrAuto("waiting.bytes", 1024, MaxBuffer) ?? memory.WaitingWrites,
+            WaitingRequests = memory.FitCount(read, "waiting.requests", 1_000_000, memory.MaxRequests),
+            WaitingBytes = Buffer("waiting.bytes", 1024) ?? memory.WaitingWrites,
             SmallWriteBytes = 1024,
             WaitingReads = read.Int("waiting.reads", 1, 1_000_000),
-            WaitingReadBytes = read.SizeOrAuto("waiting.read-bytes", 1024, MaxBuffer) ?? memory.WaitingReads,
+            WaitingReadBytes = Buffer("waiting.read-bytes", 1024) ?? memory.WaitingReads,
             FetchEntries = read.Int("fetch.entries", 1, Batch.MostRequests),
-            FetchBytes = (int)read.Size("fetch.bytes", 1, mostBatch),
-            FetchesInFlight = read.Int("fetch.in-flight", 1, 64),
+            FetchBytes = fetchBytes,
+            FetchesInFlight = memory.FitCount(read, "fetch.in-flight", 64, memory.CatchUp / fetchBytes),
             ServesAlone = read.Choice(
                 "on-partition", new Dictionary<string, bool> { ["consistent"] = false, ["available"] = true }),
-            LogBytesInMemory = read.SizeOrAuto("log-memory", 0, MaxBuffer) ?? memory.Log,
+            LogBytesInMemory = Buffer("log-memory", 0) ?? memory.Log,
             CatchUpBytes = memory.CatchUp,
             WatchBytes = memory.Watches,
             LogBytesKept = read.Size("log.keep", 0, MaxBuffer),

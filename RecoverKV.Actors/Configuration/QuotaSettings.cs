@@ -13,8 +13,8 @@ public sealed record QuotaSettings(long Memory, long? Disk, int Sharers)
     /// <summary>Reads them.</summary>
     /// <param name="read">The settings.</param>
     /// <param name="sharers">So many nodes share the machine.</param>
-    /// <param name="memory">Gives the default for memory.</param>
+    /// <param name="memory">Gives the default and the maximum for memory.</param>
     internal static QuotaSettings Read(SettingsReader read, int sharers, MemoryBudget memory) => new(
-        read.SizeOrAuto("quota.memory", MinMemory, MaxBytes) ?? memory.Quota,
+        memory.FitSize(read, "quota.memory", MinMemory, MaxBytes, memory.Quota) ?? memory.Quota,
         read.SizeOrAuto("quota.disk", MinDisk, MaxBytes), sharers);
 }

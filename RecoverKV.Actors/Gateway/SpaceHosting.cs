@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
@@ -54,4 +55,14 @@ internal interface ISpaceHost
     /// <summary>Reports the size of the keys and values. Returns the present quota and, if spaces share the node's
     /// memory, how much of the quota that allows. Null leaves the configured quota.</summary>
     (long Quota, long? Allowed)? ClaimMemory(long bytes, bool hasServed) => null;
+
+    /// <summary>Reports what has been read from the disk so far.</summary>
+    /// <exception cref="MemoryShortageException">The replica must stop.</exception>
+    void Loaded(MemoryUse use)
+    {
+    }
+
+    /// <summary>Reports what the running replica holds. Returns whether its key history must shrink.</summary>
+    /// <exception cref="MemoryShortageException">The replica must stop.</exception>
+    bool Hold(MemoryUse use) => false;
 }

@@ -69,6 +69,7 @@ internal static class LogEvents
     public static readonly LogEventType NodeHasCapacity = new(2406, nameof(NodeHasCapacity), Warning);
     public static readonly LogEventType KeptDataEvicted = new(2407, nameof(KeptDataEvicted), Warning);
     public static readonly LogEventType SpaceWarning = new(2408, nameof(SpaceWarning), Warning);
+    public static readonly LogEventType ReplicaLacksMemory = new(2420, nameof(ReplicaLacksMemory), Warning);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

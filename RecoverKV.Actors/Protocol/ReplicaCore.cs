@@ -364,6 +364,16 @@ public sealed partial class ReplicaCore
     internal void SetMemoryQuota(long bytes, long? allowed = null) =>
         (State.Keys.Keys.Quota, _parts.Quota.Memory, _parts.Quota.Allowed) = (allowed ?? bytes, bytes, allowed);
 
+    /// <inheritdoc cref="Quota.HasExcessHistory"/>
+    internal void SetExcessHistory(bool value) => _parts.Quota.HasExcessHistory = value;
+
+    /// <summary>What it holds in memory.</summary>
+    internal MemoryUse MemoryUse => new(State.Bytes, State.History.Bytes, _parts.Log.Entries.BytesInMemory)
+    {
+        Compactable = State.Compacted < State.Revision ? State.History.KeptBytes : 0,
+        IsInSync = _parts.Log.IsInSync,
+    };
+
     /// <summary>The journal waits for a disk that accepts no writes, or no longer does. No event is lost, but meanwhile
     /// this replica votes for nobody and its node accepts no new writes.</summary>
     /// <param name="now">The local clock.</param>

@@ -165,6 +165,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case Fact fact:
                 _replay!.Replayed(LastSequenceNr);
                 _core.Replay(fact);
+                ReportMemory();
                 break;
             case RecoveryCompleted when _replay!.Complete(LastSequenceNr, _core.FactCount) is { } damage:
                 OnRecoveryFailure(damage);
@@ -255,6 +256,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         var bytes = _core.State.Bytes + _receiver.Bytes;
         if (_host.Space.ClaimMemory(bytes, _owner.Progress.HasServed) is var (quota, allowed))
             _core.SetMemoryQuota(quota, allowed);
+        ReportMemory();
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
         _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
         _links.Connect(_core, now);
@@ -265,6 +267,20 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _callers.Tick(now);
         _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
+    }
+
+    private void ReportMemory()
+    {
+        try
+        {
+            if (_replay is not null) _host.Space.Loaded(_core.MemoryUse);
+            else _core.SetExcessHistory(_host.Space.Hold(_core.MemoryUse with { Incoming = _receiver.Bytes }));
+        }
+        catch (MemoryShortageException e)
+        {
+            _owner.Failed(e);
+            Context.Stop(Self);
+        }
     }
 
     private ICaller Caller => _callers.Of(Sender, Now);

@@ -38,6 +38,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.Suspended suspended: _leadership.OnSuspended(suspended); return;
             case SequencerOutput.DiskTooTight: parts.Quota.WriteDidNotFit(); return;
             case SequencerOutput.HistoryTooLarge: parts.Upkeep.OnHistoryTooLarge(); return;
+            case SequencerOutput.ExcessHistory: parts.Upkeep.OnExcessHistory(); return;
             case SequencerOutput.Resigned: parts.Election.SequencerEnded(); return;
         }
 

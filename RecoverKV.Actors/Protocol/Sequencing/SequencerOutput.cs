@@ -58,6 +58,9 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <summary>A write waits because the key history takes its space.</summary>
     public sealed record HistoryTooLarge(Epoch Epoch) : SequencerOutput(Epoch);
 
+    /// <summary>Another replica lacks the memory for the present key history.</summary>
+    public sealed record ExcessHistory(Epoch Epoch) : SequencerOutput(Epoch);
+
     /// <summary>R11: some replica's data differs, and this is what a majority has.</summary>
     public sealed record DigestAgreed(Epoch Epoch, DataMark Mark) : SequencerOutput(Epoch);
 

@@ -22,6 +22,9 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>As much of it as the node has memory for; null unless key spaces share that.</summary>
     public long? Allowed { get; set; }
 
+    /// <summary>Whether its node lacks the memory for its key history, according to the host.</summary>
+    public bool HasExcessHistory { get; set; }
+
     /// <summary>Whether the disk has no space, or too little for a recent write. Checkpoints and compaction then free
     /// what they can.</summary>
     public bool IsDiskFull => _diskFull is not null || context.Now < _tooTightUntil;
@@ -33,7 +36,10 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>The space now.</summary>
     public SpaceReport Report => new(
         context.Self.Node, machine.Usage, Memory, _maxCheckpoint, _diskFull,
-        MayFreeDisk, context.Options.HistoryBesideQuota, Allowed);
+        MayFreeDisk, context.Options.HistoryBesideQuota, Allowed)
+    {
+        HasExcessHistory = HasExcessHistory,
+    };
 
     private bool MayFreeDisk => IsLimitedByShare
         ? IsDiskFull || _recentWrites.MayFreeSpace(context.Now, ShareFreedWithin)

@@ -15,6 +15,9 @@ public enum Lack
 
     /// <summary>Its disk, according to its host.</summary>
     Disk = 2,
+
+    /// <summary>Its node's memory for key history, which a compaction frees.</summary>
+    History = 4,
 }
 
 /// <summary>An in-sync member that is out of space.</summary>
@@ -36,11 +39,15 @@ internal readonly record struct SpaceReport(
 {
     public const string WaitsForHistory = "waiting for the key history to be compacted";
 
+    /// <inheritdoc cref="Quota.HasExcessHistory"/>
+    public bool HasExcessHistory { get; init; }
+
     private long MaxMemory => Allowed ?? MemoryQuota;
 
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
         (Usage.Memory >= MaxMemory ? Lack.Memory : Lack.None)
+        | (HasExcessHistory ? Lack.History : Lack.None)
         | (DiskFull is not null || Usage.Checkpoint >= MaxCheckpoint ? Lack.Disk : Lack.None);
 
     /// <summary>The response to a write that does not fit; null if it fits. It is Busy, which clients retry, if the
@@ -54,6 +61,7 @@ internal readonly record struct SpaceReport(
         if (Shortage(reserved + space, others) is null)
         {
             return Usage.History - HistoryBesideQuota > MaxMemory - Usage.Memory - reserved - space
+                || HasExcessHistory || Array.Exists(others, static other => other.Lacks.HasFlag(Lack.History))
                 ? (WriteStatus.Busy, WaitsForHistory)
                 : null;
         }
@@ -81,7 +89,7 @@ internal readonly record struct SpaceReport(
     /// <summary>For the status of any other node: why it is full; null if it is not.</summary>
     public string? DescribeNode() =>
         DiskFull is not null ? $"its disk is full: {DiskFull}"
-        : Lacks != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
+        : (Lacks & ~Lack.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
         : null;
 
     private (Lack Lack, string Reason)? Shortage(long space, MemberShortage[] others) =>

@@ -65,6 +65,9 @@ internal sealed class Upkeep(
     /// <inheritdoc cref="SequencerOutput.HistoryTooLarge"/>
     public void OnHistoryTooLarge() => machine.Compaction.EndGrace(context.Now);
 
+    /// <inheritdoc cref="SequencerOutput.ExcessHistory"/>
+    public void OnExcessHistory() => machine.Compaction.Halve(context.Now);
+
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
@@ -86,6 +89,7 @@ internal sealed class Upkeep(
     {
         List<WriteRequest> proposals = machine.Leases.Expired(context.Now) is { } expired ? [expired] : [];
         var isDiskFull = quota.IsDiskFull || status.Shortages.Any(member => member.Lacks.HasFlag(Lack.Disk));
+        if (quota.HasExcessHistory) OnExcessHistory();
         machine.Compaction.Propose(context.Now, IsCaughtUp, isDiskFull, proposals);
         if (proposals.Count > 0) leadership.Propose(proposals);
     }

@@ -27,9 +27,13 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     // A proposal can be lost with a view.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
+    // Time for a replica to apply a compaction, and to report whether it was enough.
+    private static readonly TimeSpan HalveEvery = TimeSpan.FromMilliseconds(250);
+
     private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
     private (TimeSpan RetryAt, long Revision) _proposed;
     private (long Revision, TimeSpan Since, TimeSpan RetryAt) _largeRevision;
+    private (TimeSpan NextAt, long Revision) _halved = (TimeSpan.MinValue, 0);
     private TimeSpan _noGraceUntil;
 
     // The state at the last tick without a paused request, and the revision before the latest jump in size.
@@ -49,6 +53,13 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
 
     /// <summary>A write waits for the space of the history, so a large revision is not kept for its readers.</summary>
     public void EndGrace(TimeSpan now) => _noGraceUntil = now + RetryAfter;
+
+    /// <summary>A node lacks the memory for the history, so its older half is to be compacted.</summary>
+    public void Halve(TimeSpan now)
+    {
+        if (now < _halved.NextAt || state.History.KeptBytes == 0) return;
+        _halved = (now + HalveEvery, state.History.RevisionWithin(state.History.KeptBytes / 2));
+    }
 
     /// <summary>Frees some memory of compacted history, on any replica. Changes nothing that can be read.</summary>
     public void Sweep() => state.Sweep();
@@ -112,7 +123,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
 
     private long FirstRevisionToKeep(TimeSpan now, bool isDiskFull)
     {
-        var first = state.Compacted;
+        var first = Math.Max(state.Compacted, _halved.Revision);
         while (_marks.TryPeek(out var mark) && now - mark.At >= keepFor)
         {
             first = Math.Max(first, mark.Revision);

@@ -19,13 +19,15 @@ internal static class CheckpointReader
     /// <param name="state">The empty state to load into.</param>
     /// <param name="leavesLog">Whether to sync the write-ahead log, and leave the copying of a long one to
     /// <see cref="CheckpointWriter.MoveLog"/>.</param>
+    /// <param name="loaded">Is told the size of the state after each MiB, and may throw.</param>
     /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
-    public static CheckpointHead? Load(string path, KeyValueState state, bool leavesLog = false)
+    public static CheckpointHead? Load(
+        string path, KeyValueState state, bool leavesLog = false, Action<MemoryUse>? loaded = null)
     {
         using var connection = OpenForReading(path);
         if (CheckpointHead.Read(connection) is not { } head) return null;
-        Load(connection, head, CheckpointRows.History(connection), state);
+        Load(connection, head, CheckpointRows.History(connection), state, loaded);
         if (leavesLog) CheckpointWal.Leave(connection, path);
         return head;
     }
@@ -36,27 +38,47 @@ internal static class CheckpointReader
     /// </summary>
     /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
-    public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state)
+    public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state, Action<MemoryUse>? loaded = null)
     {
         using var connection = OpenForReading(path);
         if (CheckpointHead.Read(connection) is not { Totals: var totals } head) return null;
         // A negative value means that the log has yet to decide where key history begins.
         var compacted = totals.Compacted < 0 ? -totals.Revision : totals.Revision;
         var left = totals with { Compacted = compacted, FirstChange = totals.LastChange + 1 };
-        Load(connection, head with { Totals = left }, [], state);
+        Load(connection, head with { Totals = left }, [], state, loaded);
         return head;
     }
 
     private static void Load(
-        SqliteConnection connection, CheckpointHead head, IEnumerable<HistoryRow> history, KeyValueState state)
+        SqliteConnection connection, CheckpointHead head, IEnumerable<HistoryRow> history, KeyValueState state,
+        Action<MemoryUse>? loaded)
     {
+        var reported = 0L;
         foreach (var lease in CheckpointRows.Leases(connection)) state.Restore(lease);
-        CheckpointRows.ForEachKey(connection, state.Restore);
-        state.Restore(history, head.Totals);
+        CheckpointRows.ForEachKey(connection, (key, value, fields, digest) =>
+        {
+            state.Restore(key, value, fields, digest);
+            Report();
+        });
+        foreach (var row in history)
+        {
+            state.Restore(row);
+            Report();
+        }
+
+        state.Restore([], head.Totals);
         foreach (var session in CheckpointRows.Sessions(connection).OrderBy(s => s.Used).ToList())
             state.Sessions.Restore(session);
         state.Restore(CheckpointRows.Access(connection));
         state.Restored(head.Base.Applied, head.Totals);
+
+        void Report()
+        {
+            var use = new MemoryUse(state.Bytes, state.History.Bytes);
+            if (use.Stored - reported < 1024 * 1024) return;
+            reported = use.Stored;
+            loaded?.Invoke(use);
+        }
     }
 
     /// <summary>Reads the metadata; null if the file has no checkpoint yet.</summary>

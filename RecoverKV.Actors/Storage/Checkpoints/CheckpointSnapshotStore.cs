@@ -27,6 +27,9 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     // Used only once, because the file may have changed by the time the replica restarts.
     private Task<LoadedCheckpoint>? _ahead;
 
+    /// <summary>Is told how much of the checkpoint is in memory, and throws if that is too much.</summary>
+    public Action<MemoryUse>? Loaded { get; set; }
+
     /// <summary>An empty state.</summary>
     public KeyValueState NewState() => newState();
 
@@ -54,7 +57,7 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
         var begun = Stopwatch.GetTimestamp();
         if (JournalFile.WrongHeader(Store) is { } wrong) throw new FormatException(wrong);
         var state = NewState();
-        var head = CheckpointReader.Load(Store, state, leavesLog: true);
+        var head = CheckpointReader.Load(Store, state, leavesLog: true, Loaded);
         return new LoadedCheckpoint(head, state, Stopwatch.GetElapsedTime(begun));
     }
 }
@@ -176,7 +179,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
                 $"{_setup.Store} cannot be read: {JournalFile.InWords(e, CheckpointFile.Name)}", e);
         }
 #pragma warning disable CA1031 // After any other failure, a complete journal may replace the checkpoint.
-        catch (Exception e)
+        catch (Exception e) when (e is not MemoryShortageException)
 #pragma warning restore CA1031
         {
             if (neededBefore > 0 && JournalFile.IsOfTheDisk(e)) throw Lacking(neededBefore, e.Message, e);

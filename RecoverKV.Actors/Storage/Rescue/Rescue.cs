@@ -28,11 +28,12 @@ internal static class Rescue
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
     /// <param name="known">The newest view of replicas on other machines. With it, an empty cluster is rescued
     /// too.</param>
+    /// <param name="loaded">Is told how much is in memory, and may throw.</param>
     /// <exception cref="BadBackupException">A rescue is not possible.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
         string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report, long bump = 0,
-        View? known = null)
+        View? known = null, Action<MemoryUse>? loaded = null)
     {
         if (RescueSource.IsDataDirectory(target))
             throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
@@ -42,7 +43,7 @@ internal static class Rescue
         try
         {
             foreach (var path in paths) directories.Add(RescueSource.Open(path));
-            return Run(target, directories, nodes, report, bump, known);
+            return Run(target, directories, nodes, report, bump, known, loaded);
         }
         finally
         {
@@ -55,20 +56,20 @@ internal static class Rescue
 
     private static Rescued Run(
         string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report, long bump,
-        View? known)
+        View? known, Action<MemoryUse>? loaded)
     {
         // Only one replica at a time is loaded and has a working copy, so each is read again when needed.
         var working = Path.Combine(target, Working);
         // An interrupted rescue may have left files, possibly of another state.
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
         var copy = Path.Combine(working, "copy");
-        var found = directories.Select(directory => directory.Read(copy, null).Found).ToArray();
+        var found = directories.Select(directory => directory.Read(copy, null, loaded).Found).ToArray();
         SeeThatTheyAreOfOneStore(found);
         var (witness, newest) = found.Select(f => (f.Path, f.View)).MaxBy(f => f.View.Epoch);
         if (known?.Epoch > newest.Epoch) (witness, newest) = ("another replica", known);
         for (var i = 0; i < found.Length; i++)
         {
-            if (found[i].Replayed < newest.Epoch) found[i] = directories[i].Read(copy, newest).Found;
+            if (found[i].Replayed < newest.Epoch) found[i] = directories[i].Read(copy, newest, loaded).Found;
             report(found[i].ToString());
             if (found[i].IsOfOtherHistory || found[i].View.Epoch == newest.Epoch && found[i].View.DiffersFrom(newest))
                 throw new BadBackupException(
@@ -84,7 +85,7 @@ internal static class Rescue
         foreach (var line in RescueLosses.Lines(found, best, newest)) report(line);
 
         var file = Path.Combine(working, "rescued.rkv");
-        var core = directories[Array.IndexOf(found, best)].Read(copy, newest).Core!;
+        var core = directories[Array.IndexOf(found, best)].Read(copy, newest, loaded).Core!;
         Write(file, core, newest with { Cluster = best.Cluster });
         var (info, cluster) = Backup.Restore(file, target, nodes, bump);
         return new Rescued(best.Path, info, cluster);

@@ -63,10 +63,11 @@ internal sealed record RescuedReplica(
 /// <param name="count">The path of the <see cref="JournalCount"/> file.</param>
 /// <param name="newest">The newest view that any replica has accepted; null to use this replica's view.</param>
 /// <param name="damage">What is known to be damaged.</param>
+/// <param name="loaded">Is told how much is in memory, and may throw.</param>
 /// <param name="dropsHistory">Whether to skip the checkpoint's key history.</param>
 internal sealed class RescueReading(
     string path, string working, Identity? identity, string count, View? newest, IReadOnlyList<string> damage,
-    bool dropsHistory = false)
+    Action<MemoryUse>? loaded, bool dropsHistory = false)
 {
     private readonly List<string> _damage = [.. damage];
     private string? _storeDamage;
@@ -83,7 +84,7 @@ internal sealed class RescueReading(
         var without = new RescueReading(
             path, working, identity, count, newest,
             [.. damage, $"the key history in {CheckpointFile.Name} is unusable and is discarded: {_storeDamage}"],
-            dropsHistory: true).ReadWhatAgrees();
+            loaded, dropsHistory: true).ReadWhatAgrees();
         if (without.Usable <= found.Usable) return found;
         // Otherwise a watch could start at the checkpoint's revision, whose changes were discarded.
         without.Core!.State.Compact(without.Core.State.Revision);
@@ -99,7 +100,7 @@ internal sealed class RescueReading(
         }
         catch (ContradictionException e)
         {
-            return new RescueReading(path, working, identity, count, newest, damage, dropsHistory)
+            return new RescueReading(path, working, identity, count, newest, damage, loaded, dropsHistory)
                 .Read(e.Fact - 1, e.Message);
         }
     }
@@ -130,8 +131,8 @@ internal sealed class RescueReading(
         try
         {
             var head = dropsHistory
-                ? CheckpointReader.LoadWithoutHistory(store, state)
-                : CheckpointReader.Load(store, state);
+                ? CheckpointReader.LoadWithoutHistory(store, state, loaded)
+                : CheckpointReader.Load(store, state, loaded: loaded);
             if (head is not null && _member is { } member && head.Replica != DataFolder.PersistenceIdOf(member))
                 throw new FormatException($"it belongs to {head.Replica}");
             return head;
@@ -176,6 +177,7 @@ internal sealed class RescueReading(
             else
             {
                 Replay(core, fact, next++);
+                loaded?.Invoke(core.MemoryUse);
             }
         }
 

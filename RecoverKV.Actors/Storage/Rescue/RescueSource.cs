@@ -36,7 +36,8 @@ internal sealed class RescueSource : IDisposable
     /// <summary>Recovers as much of the replica as is readable.</summary>
     /// <param name="working">A temporary directory for the copies.</param>
     /// <param name="newest">The newest view that any replica has accepted; null to use this replica's view.</param>
-    public RescuedReplica Read(string working, View? newest)
+    /// <param name="loaded">Is told how much is in memory, and may throw.</param>
+    public RescuedReplica Read(string working, View? newest, Action<MemoryUse>? loaded = null)
     {
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
         DurableFiles.CreateDirectory(working);
@@ -53,7 +54,7 @@ internal sealed class RescueSource : IDisposable
                 }
             }
 
-            var reading = new RescueReading(Path, working, identity, In(JournalCount.Name), newest, damage);
+            var reading = new RescueReading(Path, working, identity, In(JournalCount.Name), newest, damage, loaded);
             return reading.Read();
         }
         finally

@@ -1,6 +1,7 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
@@ -26,10 +27,11 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     private long _closedUntil;
 
     public HostedSpace(
-        SpaceHost host, Func<SpaceRecord> record, NodeStore store, NodeMemory.Account memory, NodeLogger log)
+        SpaceHost host, Func<SpaceRecord> record, NodeStore store, NodeMemory.Account memory, NodeHeap.Claim heap,
+        NodeLogger log)
     {
         (_host, _record, Store, _memory, _log, Stopping) = (host, record, store, memory, log, _stopping.Token);
-        Id = Record.Id;
+        (Id, Heap) = (Record.Id, heap);
         if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
         _disk = host.Disk.Open(() => (_memory.Bytes, _hasServed));
     }
@@ -42,6 +44,8 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     /// <summary>Null if the node has no archive.</summary>
     public Archiver? Archiver { get; }
+
+    public NodeHeap.Claim Heap { get; }
 
     public RecoverKvNode Node => Store.Current!;
 
@@ -90,9 +94,16 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     {
         var quota = Record.Quota is > 0 and var recorded ? recorded : Store.Settings.Quota.Memory;
         var limits = _memory.Update(bytes, quota, hasServed);
+        if (hasServed && !_hasServed) Heap.EndReservation();
         _hasServed = hasServed;
         return limits;
     }
+
+    /// <inheritdoc/>
+    public void Loaded(MemoryUse use) => Heap.Loaded(use);
+
+    /// <inheritdoc/>
+    public bool Hold(MemoryUse use) => Heap.Hold(use);
 
     /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise
     /// null.</summary>
@@ -161,6 +172,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         if (Archiver is not null) await Archiver.DisposeAsync();
         if (Store.Current is { } node) await node.DisposeAsync();
         _memory.Close();
+        Heap.Dispose();
         _disk.Close();
         await Store.DisposeAsync();
         _stopping.Dispose();

@@ -86,7 +86,12 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                     : $"its replica on {host.Self} has stopped");
             case NodeCall.Locate locate:
                 host.LocatedAt = Environment.TickCount64;
-                return new NodeResponse { Service = host.Find(locate.Space)?.Service ?? Service.None };
+                var found = host.Find(locate.Space);
+                return new NodeResponse
+                {
+                    Service = found?.Service ?? Service.None,
+                    Memory = found?.Heap.Use is { IsInSync: true } use ? use.Data + use.History : null,
+                };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:
                 return new NodeResponse { Nodes = (await replica.ListAsync())?.AllNodes.Select(n => n.Node).ToArray() };
             case NodeCall.HandOver(var space, var to) when host.Find(space) is { } replica:
@@ -143,7 +148,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var patience = Formation.Patience(await SpaceFiles.MeasureAsync(data, stop));
         var reading = OwnThread.Run(() =>
         {
-            lock (_inspecting) return SpaceFiles.Inspect(data, call.View);
+            using var claim = host.Heap.Open();
+            lock (_inspecting) return SpaceFiles.Inspect(data, call.View, claim.Loaded);
         });
         // It may have to wait for the others, each of which has its own time.
         var queued = TimeSpan.FromTicks(Interlocked.Add(ref _inspectionTicks, patience.Ticks));

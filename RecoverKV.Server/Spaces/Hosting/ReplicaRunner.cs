@@ -22,11 +22,15 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     // For how long a member stays after the last change, so that every node routes new calls to the others first.
     private static readonly TimeSpan Changeover = TimeSpan.FromSeconds(1.5);
 
+    private static readonly TimeSpan MemoryPoll = TimeSpan.FromSeconds(3);
+
     private readonly Action<LoggedEvent> _log = logger.For("spaces");
     private readonly RepeatedProblem _refusals = new(LogEvents.CatalogueFailed, logger.For("spaces"));
     private readonly Stopwatch _sinceChange = Stopwatch.StartNew();
     private (long Wish, long View, int Members) _seen;
     private volatile HostedSpace? _replica;
+    private MemoryWait? _wait;
+    private bool _isWaitLogged;
 
     public Wakeup Wakeup { get; } = new();
 
@@ -42,6 +46,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     public SpaceRecord Record => host.Catalogue.RecordOf(id);
 
     private bool IsNodeBusy => SpaceQueue.Shared.IsLong || host.Campaigns.IsReached(Stopwatch.GetElapsedTime(0));
+
+    private bool IsLoading => !HasFailed && Record.Phase == SpacePhase.Open && _replica?.Node.View is null;
 
     private string Data => host.Catalogue.DirectoryOf(Record);
 
@@ -75,6 +81,22 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
     private async Task<TimeSpan> StepAsync(CancellationToken stop)
     {
+        if (_replica is { Heap: { IsStopped: true } stopped })
+        {
+            _wait = new MemoryWait(stopped.Use.Stored, stopped.Bytes);
+            (Problem, HasFailed) = (NodeHeap.Stopped, true);
+            await StopAsync();
+            // Data that only failed to open is tried again at the node's next start.
+            if (stopped.IsOpened) _wait.Write(Data);
+            return MemoryPoll;
+        }
+
+        if (_replica is null && _wait is null && (_wait = MemoryWait.Read(Data)) is not null)
+        {
+            (Problem, HasFailed) = (NodeHeap.Stopped, true);
+            return Busy;
+        }
+
         if (_replica is { Node.Completion: { IsCompleted: true } ended })
         {
             await StopAsync();
@@ -88,7 +110,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             return Busy;
         }
 
-        var replica = _replica ??= await StartAsync(stop);
+        if (_replica is null && await ClaimMemoryAsync(stop) is { } claim) _replica = await StartAsync(claim, stop);
+        if (_replica is not { } replica) return MemoryPoll;
         var catalogue = host.Catalogue.Current;
         // Clients prefer the replicas of their zone.
         replica.Node.Network.Pool =
@@ -103,19 +126,34 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         return Busy;
     }
 
-    private async Task<HostedSpace> StartAsync(CancellationToken stop)
+    private async Task<NodeHeap.Claim?> ClaimMemoryAsync(CancellationToken stop)
+    {
+        if (_wait is null || !Directory.Exists(Data)) return host.Heap.Open(Wakeup.Signal);
+        // What is left is known only when the others have their data.
+        if (host.Default.View is null || host.Runners.Any(runner => runner.IsLoading)) return null;
+        var needed = await _wait.NeededAsync(host, Record, stop);
+        if (host.Heap.TryResume(needed, Wakeup.Signal) is { } claim) return claim;
+        Problem = host.Heap.Describe(needed);
+        if (!_isWaitLogged) _log(new LoggedEvent(LogEvents.ReplicaLacksMemory, $"The replica waits; {Problem}"));
+        _isWaitLogged = true;
+        return null;
+    }
+
+    private async Task<HostedSpace> StartAsync(NodeHeap.Claim claim, CancellationToken stop)
     {
         await host.Starts.WaitAsync(stop);
         HostedSpace? replica = null;
         try
         {
+            MemoryWait.Delete(Data);
+            (_wait, _isWaitLogged) = (null, false);
             // The replicas that run already get their sequencers first.
             for (var i = 0; i < 20 && IsNodeBusy; i++) await Task.Delay(Busy / 4, stop);
             var space = Record;
             var founders = space.Founders();
             var settings = host.Settings.ForSpace(
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
-            replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), logger);
+            replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), claim, logger);
             var runtime = SpaceRuntime.OfAdditional(
                 message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
             await replica.StartAsync(
@@ -124,9 +162,10 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             _ = replica.Node.Completion.ContinueWith(_ => Wakeup.Signal(), TaskScheduler.Default);
             return replica;
         }
-        catch when (replica is not null)
+        catch
         {
-            await replica.DisposeAsync();
+            if (replica is not null) await replica.DisposeAsync();
+            claim.Dispose();
             throw;
         }
         finally

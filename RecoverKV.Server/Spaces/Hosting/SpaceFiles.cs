@@ -105,7 +105,7 @@ internal static class SpaceFiles
     }
 
     /// <summary>Reads a stopped replica, including what it has quarantined. Null if nothing is usable.</summary>
-    public static Remains? Inspect(string data, byte[]? view)
+    public static Remains? Inspect(string data, byte[]? view, Action<MemoryUse>? loaded = null)
     {
         var newest = Decode(view);
         return SourcesIn(data).Select(Read).OfType<Remains>().MaxBy(found => (found.Uid, found.Epoch));
@@ -113,7 +113,7 @@ internal static class SpaceFiles
         Remains? Read(string path)
         {
             using var source = RescueSource.Open(path);
-            var found = source.Read(ScratchOf(data), newest);
+            var found = source.Read(ScratchOf(data), newest, loaded);
             if (found is not { Core: { } core, View.Epoch.Value: > 0 and var epoch, Member: { } member }) return null;
             var current = newest ?? found.View;
             return new Remains(
@@ -125,11 +125,13 @@ internal static class SpaceFiles
     }
 
     /// <summary>Like <see cref="Restore"/>, with the data of a stopped replica, which is not changed.</summary>
-    public static void RescueFrom(string source, byte[]? view, string data, NodeSettings settings, long bump)
+    public static void RescueFrom(
+        string source, byte[]? view, string data, NodeSettings settings, long bump, Action<MemoryUse> loaded)
     {
         if (Directory.Exists(data)) return;
         Delete(data);
-        Rescue.Run(ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, bump, Decode(view));
+        Rescue.Run(
+            ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, bump, Decode(view), loaded);
         PutInPlace(data, settings);
     }
 

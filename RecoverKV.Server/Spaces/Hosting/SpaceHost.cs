@@ -37,11 +37,13 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         var stored = new Lazy<LocalCatalogue>(() => ReadStoredCatalogue(node.Settings));
         Kept = new KeptReplicas(() => Loaded.IsCompleted ? Catalogue : stored.Value, Runs, Time, log.For("spaces"));
         Memory = new NodeMemory(node.Settings, log.For("spaces"));
+        Heap = new NodeHeap(
+            node.Settings.Self.Node.Name, node.Settings.Memory, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
         Sweeper = new KeptSweeper(this, log.For("spaces"));
         _defaultRecord =
             new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [node.Settings.Self.Node.Name]);
-        DefaultSpace = new HostedSpace(this, () => _defaultRecord, node, Memory.OpenDefault(), log);
+        DefaultSpace = new HostedSpace(this, () => _defaultRecord, node, Memory.OpenDefault(), Heap.OpenVital(), log);
         Root = new PoolRoot(node);
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
@@ -75,6 +77,8 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     public IPoolRoot Root { get; }
 
     public NodeMemory Memory { get; }
+
+    public NodeHeap Heap { get; }
 
     public NodeDisk Disk { get; }
 

@@ -114,6 +114,9 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
 
     public Service Service { get; init; }
 
+    /// <summary>The data and key history of the located replica; null unless it is in-sync, and from 0.5.0.</summary>
+    public long? Memory { get; init; }
+
     public string[]? Nodes { get; init; }
 
     public byte[]? Data { get; init; }

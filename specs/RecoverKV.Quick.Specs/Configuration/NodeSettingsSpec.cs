@@ -473,7 +473,7 @@ public class NodeSettingsSpec
     private static ProtocolOptions Protocol(NodeSettings settings) => settings.ProtocolOptions(Guid.Empty, 1, 1);
 
     private static NodeSettings With(string line = "") =>
-        NodeSettings.Load(NodeSettings.Parse($"{Minimal}\nrecoverkv {{\n{line}\n}}"));
+        NodeSettings.LoadOn(16L << 30, NodeSettings.Parse($"{Minimal}\nrecoverkv {{\n{line}\n}}"));
 
     private static void Refused(string hocon, string[] says)
     {

@@ -5,7 +5,7 @@ namespace RecoverKV.Specs.Memory;
 
 public sealed class MemoryBudgetSpec
 {
-    private const long MiB = 1024 * 1024;
+    private const long MiB = 1024 * 1024, Machine = 64 * 1024 * MiB;
 
     [Theory]
     [InlineData("512MiB", 153, 12, 3, 8, 6, 96)]
@@ -24,19 +24,51 @@ public sealed class MemoryBudgetSpec
     }
 
     [Fact]
-    public void Explicit_settings_win_over_the_limit()
+    public void Explicit_settings_that_fit_are_kept()
     {
-        var options = With("memory-limit = 512MiB\nquota.memory = 300MiB\nlog-memory = 40MiB\nwaiting.bytes = 1GiB")
-            .ProtocolOptions(Guid.Empty, 1, 1);
+        var settings = With("memory-limit = 64GiB, quota.memory = 300MiB, log-memory = 40MiB, waiting.bytes = 1GiB");
+        var options = settings.ProtocolOptions(Guid.Empty, 1, 1);
 
         Assert.Equal(
             (300 * MiB, 40 * MiB, 1024 * MiB), (options.MemoryQuota, options.LogBytesInMemory, options.WaitingBytes));
+        Assert.Empty(settings.Warnings);
+        Assert.Empty(With("memory-limit = 256MiB").Warnings);
     }
+
+    [Fact]
+    public void Explicit_settings_count_only_as_far_as_the_memory_goes()
+    {
+        var settings = With("""
+            memory-limit = 512MiB, quota.memory = 8GiB, history.keep-bytes = 2GiB, log-memory = 1GiB
+            waiting { bytes = 1GiB, read-bytes = 1GiB, requests = 1000000 }
+            fetch { bytes = 2MiB, in-flight = 64 }
+            actors { max-requests = 1000000, max-watches = 65536 }
+            """);
+        var (options, api) = (settings.ProtocolOptions(Guid.Empty, 1, 1), settings.ActorApi);
+        long[] effective =
+        [
+            options.MemoryQuota / MiB, options.HistoryBytes / MiB, options.LogBytesInMemory / MiB,
+            options.WaitingBytes / MiB, options.WaitingReadBytes / MiB, options.WaitingRequests,
+            options.FetchesInFlight, api.MaxRequests, api.MaxWatches,
+        ];
+
+        Assert.Equal([153, 38, 8, 8, 8, 16384, 8, 16384, 96], effective);
+        Assert.Equal(effective.Length, settings.Warnings.Count);
+        Assert.Equal(
+            "recoverkv.quota.memory: 8192MiB is too much for a node with 512MiB of memory (recoverkv.memory-limit); "
+            + "using 153MiB", settings.Warnings[0]);
+    }
+
+    [Theory]
+    [InlineData("overbook.memory = 4", "this node has 153MiB for keys and values")]
+    [InlineData("frame-size = 32MiB", "need 2048MiB of memory")]
+    public void A_setting_that_cannot_be_lowered_is_reported(string setting, string warning) =>
+        Assert.Contains(warning, Assert.Single(With($"memory-limit = 512MiB, {setting}").Warnings));
 
     [Fact]
     public void Members_on_one_host_share_the_machine_but_not_an_explicit_limit()
     {
-        Assert.Equal(MemoryBudget.Machine / 2, With("").Memory.Limit);
+        Assert.Equal(Machine / 2, With("").Memory.Limit);
         Assert.Equal(300 * MiB, With("memory-limit = 300MiB").Memory.Limit);
     }
 
@@ -46,6 +78,7 @@ public sealed class MemoryBudgetSpec
         Assert.Contains("256MiB", Assert.Throws<InvalidSettingsException>(() => With("memory-limit = 255MiB")).Message);
         Assert.StartsWith(
             "recoverkv.memory-limit: this process has only", With("memory-limit = 1000TiB").Warnings.Single());
+        Assert.Equal(Machine, With("memory-limit = 1000TiB").Memory.Limit);
     }
 
     [Fact]
@@ -86,7 +119,7 @@ public sealed class MemoryBudgetSpec
         for (var i = 0; i < 200; i++) Assert.Equal(values[i % 4].Length, history[i + 1].Before!.Value.Value.Length);
     }
 
-    private static NodeSettings With(string settings) => NodeSettings.Load(NodeSettings.Parse($$"""
+    private static NodeSettings With(string settings) => NodeSettings.LoadOn(Machine, NodeSettings.Parse($$"""
         recoverkv {
           node = a
           members = ["a@127.0.0.1:4051", "b@127.0.0.1:4052", "c@127.0.0.2:4051"]

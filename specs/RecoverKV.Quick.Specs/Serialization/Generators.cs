@@ -176,7 +176,7 @@ internal static class Generators
             }),
         [typeof(HeartbeatAck)] = Gen.Select(
             AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Select(Gen.Bool, Gen.Int),
-            Gen.Select(Gen.Int[0, 3], AMark, Gen.Int[0, 9], ATime),
+            Gen.Select(Gen.Int[0, 7], AMark, Gen.Int[0, 9], ATime),
             PeerMessage (e, r, n, c, u, h, o, l) =>
                 new HeartbeatAck(e, r, n, c, u, h, o.Item1, o.Item2, (Lack)l.Item1, l.Item2, l.Item3)
                 {

@@ -21,7 +21,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
 
     /// <summary>Starts the nodes. A single one takes its limit as from a container, and three from the
     /// setting.</summary>
-    public LimitedCluster(int nodes, int limitMiB, ITestOutputHelper output)
+    public LimitedCluster(int nodes, int limitMiB, ITestOutputHelper output, string settings = "")
     {
         Ports = [.. Enumerable.Range(0, nodes).Select(_ => RunningUp.FreePorts())];
         foreach (var port in Ports)
@@ -37,6 +37,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
                   memory-limit = {{(nodes == 1 ? "auto" : $"{limitMiB}MiB")}}
                   etcd { enabled = on, port = {{port + 1}} }
                   grpc { enabled = on, port = {{port + 2}}, user = root }
+                  {{settings}}
                 }
                 """);
             var start = Commands.Of(

@@ -136,7 +136,9 @@ public sealed class FromEtcdSpec : IDisposable
                 [etcd.OwnTls.Certificate, etcd.OwnTls.Key, etcd.OwnTls.Authority],
                 await File.ReadAllLinesAsync(Path.Combine(Cluster, "cp1", "etcd-files")));
             Assert.Equal("/etc/ssl/etcd/server.key", etcd.OwnTls.Key);
-            Assert.Equal((8L << 30, 10 << 20), (options.MemoryQuota, options.MaxValueBytes));
+            Assert.Contains($"{8L << 30}B", await File.ReadAllTextAsync(Path.Combine(Cluster, "cp1", "node.conf")));
+            Assert.Equal(
+                (Math.Min(8L << 30, node.Memory.Quota), 10 << 20), (options.MemoryQuota, options.MaxValueBytes));
             Assert.Equal(TimeSpan.FromMinutes(90), options.HistoryTime);
             Assert.Matches("(?s)ignored data-dir: .*ignored peer-cert-file: ", run.Output);
             Directory.Delete(Cluster, recursive: true);
