@@ -59,7 +59,8 @@ public sealed class DisconnectionSpec : MultiNodeSpec
     [Fact]
     public async Task The_bad_link_of_one_member_deposes_nobody()
     {
-        var (cluster, relays) = await StartBehindRelaysAsync();
+        // R8: a member that fails repeatedly returns only after ten times silence-limit.
+        var (cluster, relays) = await StartBehindRelaysAsync("recoverkv { silence-limit = 2s, drop-after = 2s }");
         var sequencer = await cluster.SequencerAsync();
         var member = cluster.Nodes.First(node => node != sequencer);
         await using var load = Load.Start(cluster, writers: 1);
@@ -103,9 +104,9 @@ public sealed class DisconnectionSpec : MultiNodeSpec
         () => Task.FromResult(cluster.Nodes.All(node => cluster.Nodes.All(
             peer => peer == node || node.Run!.Network.LinksWith(peer.Name) == (true, true)))));
 
-    private async Task<(TestCluster, Dictionary<TestNode, Relay>)> StartBehindRelaysAsync()
+    private async Task<(TestCluster, Dictionary<TestNode, Relay>)> StartBehindRelaysAsync(string settings = "")
     {
-        var cluster = StopAfterwards(TestCluster.Of(["first", "second", "third"], NoTimeouts));
+        var cluster = StopAfterwards(TestCluster.Of(["first", "second", "third"], $"{NoTimeouts}\n{settings}"));
         var relays = cluster.Nodes.ToDictionary(node => node, node => StopAfterwards(new Relay(node.Port)));
         var members = string.Join(", ", cluster.Nodes.Select(node => $"\"{node.Name}@{relays[node].Endpoint}\""));
         foreach (var node in cluster.Nodes)

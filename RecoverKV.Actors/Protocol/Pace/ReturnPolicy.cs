@@ -65,7 +65,7 @@ internal sealed class ReturnPolicy(ProtocolContext context, PaceMonitor pace)
         foreach (var node in lead.Wanted.Except(view.InSync).Except(previous?.View.InSync ?? []))
         {
             var record = Strike(node);
-            record.RetryAt = context.Now + ++record.FailedJoins * context.Options.Window;
+            record.RetryAt = context.Now + ++record.FailedJoins * 10 * context.Options.HeartbeatInterval;
 
             // A member that is too far away to join in time would otherwise be tried for ever.
             if (record.FailedJoins > 1 && view.HasMember(node)) record.RunOnProbation = 0;

@@ -103,6 +103,23 @@ public sealed class FollowerFailureSpec
     }
 
     [Fact]
+    public void A_long_silence_limit_does_not_delay_the_second_attempt_to_admit_a_member()
+    {
+        var cluster = new LinkedCores(3, change: o => LinkedCores.OfNode(o) with { SilenceLimit = Ms(600_000) });
+        cluster.KeepWriting();
+        cluster.Wait(2000);
+        var views = cluster.Views.Count;
+        cluster.Tamper = (header, message) => header.From.Node == Node(3) && message is Promise _ ? null : message;
+        cluster.BeginViewChange();
+        cluster.Until(() => cluster.Views.Count == views + 2);
+        Assert.Equal("n1 n2", cluster.InSync);
+
+        cluster.Tamper = (_, message) => message;
+
+        cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 1500);
+    }
+
+    [Fact]
     public void With_long_leases_a_short_pause_drops_nobody()
     {
         var cluster = new LinkedCores(3, change: o => o with { DropAfter = Ms(100) });
