@@ -76,7 +76,7 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     /// <summary>Whether vacated nodes get no new replicas until they have left the pool.</summary>
     public bool IsLasting { get; init; }
 
-    /// <summary>A deletion, replacement, rescue, adoption or undo to plan.</summary>
+    /// <summary>The action to plan.</summary>
     public PoolAction? Planned { get; init; }
 
     /// <summary>The <see cref="StoreInfo.Id"/> of the store that the name means, or its first characters.</summary>
@@ -94,6 +94,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     public long Offset { get; init; }
 
     public long Bump { get; init; }
+
+    /// <summary>For a restore, the <see cref="StoreFigures.FileBytes"/> of the backup's data.</summary>
+    public long FileBytes { get; init; }
 
     /// <summary>Whether it changes nothing.</summary>
     internal bool IsQuery =>

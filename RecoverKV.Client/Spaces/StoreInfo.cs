@@ -17,6 +17,12 @@ internal enum StoreState
 /// <summary>How far a store has got. Fencing tokens are uids.</summary>
 internal sealed record StoreFigures(long Uid, long Revision, long Keys = 0, long UsedBytes = 0)
 {
+    /// <summary>The estimated maximum size of its checkpoint at the last check of the disk; 0 if unknown.</summary>
+    public long FileBytes { get; init; }
+
+    /// <summary>The same, or else a guess: pages may be half empty.</summary>
+    internal long MaxFileBytes => FileBytes > 0 ? Math.Max(FileBytes, UsedBytes) : 2 * UsedBytes;
+
     /// <summary>What it must add to its uid and its revision so that it repeats none of the others'.</summary>
     public long Behind(IEnumerable<StoreFigures?> others) => others.OfType<StoreFigures>()
         .Select(other => Math.Max(other.Uid - Uid, other.Revision - Revision)).Append(0).Max();
@@ -49,4 +55,8 @@ internal sealed record StoreInfo(string Name, Guid Id, StoreState State, string[
 /// <param name="Removed">The store that it takes out of service, or erases.</param>
 /// <param name="Source">The store of the pool from which it takes the data.</param>
 /// <param name="KeptUntil">When the data of the removed store would go; null for at once.</param>
-internal sealed record StorePlan(StoreInfo? Removed, StoreInfo? Source, DateTimeOffset? KeptUntil);
+internal sealed record StorePlan(StoreInfo? Removed, StoreInfo? Source, DateTimeOffset? KeptUntil)
+{
+    /// <summary>The kept stores that may give way, each with the nodes concerned. Null from 0.5.0.</summary>
+    public IReadOnlyList<StoreInfo>? Evicted { get; init; }
+}

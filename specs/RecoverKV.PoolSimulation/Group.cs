@@ -17,6 +17,12 @@ internal sealed class Replica(Guid id, string name)
     /// <summary>Null until it has got the state.</summary>
     public StoreFigures? Data { get; set; }
 
+    public long Bytes => Data?.Keys * Group.BytesPerKey ?? 0;
+
+    public long Journal { get; set; } = 100_000;
+
+    public long DiskBytes => Bytes + Journal;
+
     /// <summary>The part of the state that it has received.</summary>
     public double Received { get; set; }
 
@@ -71,6 +77,8 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
             Learners = [.. _learners.Select(one => world[one.Node].Address(false) with { Replaces = one.Replaces })],
         };
 
+    private bool IsFull => world.IsCramped && Array.Exists(InSync, node => world[node].Room.IsShort);
+
     public Replica? On(string node) => world[node].Replicas.GetValueOrDefault(id);
 
     public void Tick()
@@ -84,7 +92,8 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
         var catalogue = world[Leader].Node!.Catalogue.Current;
         if (catalogue.ById.GetValueOrDefault(id) is not { } space || !catalogue.IsCurrent(space)) return;
         HasServed |= IsServing = space.Phase == SpacePhase.Open;
-        if (IsServing && world.Random.Chance(0.3)) Data = new(Data.Uid + 2, Data.Revision + 1, Data.Keys + 1);
+        if (IsServing && world.Random.Chance(0.3))
+            Data = new(Data.Uid + 2, Data.Revision + 1, Data.Keys + (IsFull ? 0 : 1));
         if (IsServing && world.Random.Chance(0.5)) world.Archive(name, Cluster, Data);
         if (!world[Leader].IsCutOff) CatchUp();
         var isSettled = _learners.Count == 0 && Members.Length == space.Nodes.Length
@@ -104,7 +113,10 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
             Members = replica.View.Members,
             InSync = InSync,
             Learners = _learners.Count,
-            UsedBytes = data.Keys * BytesPerKey,
+            UsedBytes = replica.Bytes,
+            FileBytes = replica.Bytes,
+            ClaimedBytes = replica.Bytes,
+            DiskBytes = replica.DiskBytes,
             Keys = data.Keys,
             Revision = data.Revision,
             Uid = data.Uid,

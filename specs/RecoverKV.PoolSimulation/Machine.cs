@@ -27,10 +27,12 @@ internal sealed class Machine(World world, NodeSettings settings) : ICatalogueFi
     /// <summary>When gossip last heard of it.</summary>
     public double SeenAt { get; set; }
 
-    /// <summary>Whether its capacity is below its reservations. Its memory and disk still have room.</summary>
+    /// <summary>Whether its capacity is below its reservations. That says nothing about their real use.</summary>
     public bool IsOvercommitted { get; set; }
 
     public Dictionary<Guid, Replica> Replicas { get; } = [];
+
+    public Resources Room => field ??= new Resources(this);
 
     public IEnumerable<SpaceRecord> Directories =>
         Replicas.Values.Select(replica => new SpaceRecord(replica.Id, replica.Name, SpacePhase.Open, 0, []));
@@ -46,6 +48,7 @@ internal sealed class Machine(World world, NodeSettings settings) : ICatalogueFi
         world.Disturb($"{Name} is killed");
         Node?.Process.Kill();
         Node = null;
+        Room.Scratch.Clear();
         foreach (var replica in Replicas.Values) replica.IsRunning = false;
     }
 

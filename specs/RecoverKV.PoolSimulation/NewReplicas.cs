@@ -28,12 +28,18 @@ internal sealed class NewReplicas(World world, Machine machine, SimulatedNode no
 
         if (machine.Replicas.GetValueOrDefault(call.Space.Id) is not { Data: { } data, View: var (epoch, members) })
             return new NodeResponse();
+        var files = machine.Replicas[call.Space.Id].DiskBytes;
+        node.Replicas.MakeRoom(files);
+        await CopyAsync(call.Space.Id, files, 0.1);
         var newest = call.View is null ? members : JsonSerializer.Deserialize<string[]>(call.View)!;
         return new NodeResponse
         {
             Remains = new Remains(
                 epoch, JsonSerializer.SerializeToUtf8Bytes(members), members.Length, data.Uid,
-                newest.Contains(node.Self), data.Keys * Group.BytesPerKey, data.Revision, data.Keys),
+                newest.Contains(node.Self), data.Keys * Group.BytesPerKey, data.Revision, data.Keys)
+            {
+                FileBytes = data.Keys * Group.BytesPerKey,
+            },
         };
     }
 
@@ -66,14 +72,26 @@ internal sealed class NewReplicas(World world, Machine machine, SimulatedNode no
             : throw Failure("the space has been deleted");
     }
 
+    private async Task CopyAsync(Guid space, long bytes, double seconds)
+    {
+        if (bytes > machine.Room.Free) throw new SpaceException(SpaceError.NoCapacity, "the disk is full");
+        machine.Room.Scratch[space] = bytes;
+        await node.Process.DelayAsync(seconds);
+        machine.Room.Scratch.Remove(space);
+    }
+
     private async Task RestoreAsync(SpaceRecord space, NodeCall.Prepare call)
     {
         if (machine.Replicas.ContainsKey(space.Id)) return;
         var source = call.Source is null ? null : world.Groups.GetValueOrDefault(call.Source.Space.Id);
         var data = source?.On(node.Self)?.Data ?? _uploads.GetValueOrDefault(space.Id)
             ?? throw Failure("the data is missing or damaged");
-        await node.Process.DelayAsync(World.CopySeconds(data));
+        var (bytes, files) = (data.Keys * Group.BytesPerKey, source?.On(node.Self)?.DiskBytes ?? 0);
+        if (bytes > call.Memory) throw new SpaceException(SpaceError.NoCapacity, "the data needs more memory");
+        node.Replicas.MakeRoom(Math.Max(2 * bytes, world.EvictsEarly ? 2 * files : files));
+        await CopyAsync(space.Id, Math.Max(2 * bytes, files), World.CopySeconds(data));
         if (world.Groups.ContainsKey(space.Id)) return;
+        world.Room.Loading(machine, space, bytes);
         var start = data with { Uid = data.Uid + call.Bump, Revision = data.Revision + call.Bump };
         world.Add(new Group(world, space.Id, space.Name, start, [node.Self])
         {

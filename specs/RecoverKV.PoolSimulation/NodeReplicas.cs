@@ -24,15 +24,25 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         {
             await node.Exchange.FetchAsync(default);
             Follow();
+            MakeRoom(0);
             if (announcing.IsCompleted) announcing = node.Exchange.AnnounceAsync(default);
             await wakeup.PauseAsync(TimeSpan.FromSeconds(2), default);
         }
     }
 
-    /// <summary>What the node does when its disk runs short.</summary>
-    public void GiveWay()
+    /// <summary>What the node does before it writes so many bytes, and at each check of its disk.</summary>
+    public void MakeRoom(long bytes)
     {
-        if (Dispensable().FirstOrDefault() is { } oldest) Delete(oldest.Id, isShort: true);
+        var room = machine.Room;
+        var (free, margin) = (room.Free - bytes, world.EvictsEarly ? Math.Max(room.Volume / 8, 32 << 20) : 0);
+        if (free >= room.Needed + margin) return;
+        free += Catalogue.Erased.Sum(space => room.FilesOf(space.Id));
+        var shortfalls = Eviction.Goals(room.Needed, room.Reserve, room.Loaded).Select(goal => goal - free);
+        var evicted = world.EvictsEarly ? Eviction.AtRisk(Dispensable(), SizeOf, room.Needed + margin - free)
+            : node.Catalogue.IsUndoing(id => machine.Replicas.GetValueOrDefault(id)?.IsRunning == true) ? []
+            : Eviction.Choose([.. Dispensable()], SizeOf, shortfalls);
+        if (evicted.Count > 0) world.Room.Evicting(machine, evicted, bytes);
+        foreach (var space in evicted) Delete(space.Id, isShort: true);
     }
 
     public async Task<NodeResponse> ServeAsync(NodeCall call)
@@ -46,6 +56,8 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
             return new NodeResponse(e.Message, e.Reason);
         }
     }
+
+    private long SizeOf(SpaceRecord space) => machine.Replicas[space.Id].DiskBytes;
 
     private IEnumerable<SpaceRecord> Dispensable() =>
         node.Catalogue.Dispensable(machine.Directories.Where(space => !machine.Replicas[space.Id].IsRunning));
@@ -96,7 +108,8 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         switch (call)
         {
             case NodeCall.Sync sync:
-                return node.Exchange.Respond(sync, Report(await node.Exchange.TakeAsync(sync)), machine.Directories);
+                return node.Exchange.Respond(
+                    sync, Report(await node.Exchange.TakeAsync(sync)), machine.Directories, space => SizeOf(space));
             case NodeCall.Fetch fetch:
                 return new NodeResponse { Delta = node.Catalogue.Own.After(fetch.Since) };
             case NodeCall.Announce announce:
@@ -130,6 +143,7 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         var replicas = machine.Replicas.Values.Where(replica => follows && replica.IsRunning).Select(replica =>
             world.Groups.GetValueOrDefault(replica.Id)?.Report(node.Self) ?? new ReplicaReport(replica.Id));
         string[] members = [.. world.Members.Select(member => member.Name)];
+        var (room, surplus) = (machine.Room, machine.Room.Free - machine.Room.Needed);
         return new NodeReport(Catalogue.Version, node.Settings.Pool.Zone, 40 * GiB, 0, [], [.. replicas])
         {
             Default = new ReplicaReport(Guid.Empty)
@@ -140,7 +154,9 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
             },
             IsForeign = !follows,
             DiskCapacity = machine.IsOvercommitted ? 0 : 400 * GiB,
-            Free = new Headroom(30 * GiB, 70 * GiB, 69 * GiB),
+            Free = new Headroom(
+                Math.Max(0, room.FreeMemory), Math.Max(0, surplus + (world.IsCramped ? Dispensable().Sum(SizeOf) : 0)),
+                world.EvictsEarly ? GiB : surplus, world.EvictsEarly ? GiB : room.Free - room.Reserve),
         };
     }
 }

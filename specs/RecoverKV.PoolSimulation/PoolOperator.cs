@@ -21,6 +21,8 @@ internal sealed class PoolOperator(World world)
 
     public async Task RunAsync()
     {
+        foreach (var machine in world.IsCramped ? world.Machines : [])
+            (machine.Room.Volume, machine.Room.Memory) = (Random.Between(50, 120) * MiB, Random.Between(20, 60) * MiB);
         var disasters = Random.OneOf(0, 0.05, 0.12);
         for (var left = Random.Between(12, 30); left > 0; left--)
         {
@@ -38,7 +40,7 @@ internal sealed class PoolOperator(World world)
             if (Random.Chance(disasters) && world.Groups.Values.FirstOrDefault(group => group.IsServing) is { } victim)
                 _disasters.LoseQuorum(victim);
             if (Random.Chance(disasters)) await _disasters.RestoreAsync(allSpaces: Random.Chance(0.5));
-            if (Random.Chance(0.03)) Random.Pick(world.Machines).Node?.Replicas.GiveWay();
+            if (world.IsCramped && Random.Chance(0.25)) Fill(Random.Pick(world.Machines));
             if (Random.Chance(0.03)) Random.Pick(world.Machines).IsOvercommitted ^= true;
         }
 
@@ -48,6 +50,17 @@ internal sealed class PoolOperator(World world)
         world.Root.Elect();
         foreach (var machine in world.Machines) world.Faults.Heal(machine);
         await world.Promises.SettleAsync(_client);
+    }
+
+    // Overwrites lengthen the journals, and another program takes or releases space.
+    private void Fill(Machine machine)
+    {
+        machine.Room.Foreign = 0;
+        foreach (var replica in machine.Replicas.Values.Where(one => one.IsRunning && one.Bytes < machine.Room.Free))
+            replica.Journal = Math.Max(replica.Journal, replica.Bytes);
+        machine.Room.Foreign = (long)(Math.Max(0, machine.Room.Free) * Random.OneOf(0, 0.3, 0.6, 0.9));
+        world.Trace($"{machine.Name} has {machine.Room.Free} bytes free, and needs {machine.Room.Needed}");
+        machine.Node?.Replicas.MakeRoom(0);
     }
 
     private Task ActAsync(PoolResult list, double listedAt)
@@ -81,7 +94,8 @@ internal sealed class PoolOperator(World world)
 
     private async Task CreateAsync()
     {
-        var command = _client.New(Random.Chance(0.8) ? PoolAction.Create : PoolAction.BeginRestore, AnyName) with
+        var isEmpty = Random.Chance(world.IsCramped ? 0.3 : 0.8);
+        var command = _client.New(isEmpty ? PoolAction.Create : PoolAction.BeginRestore, AnyName) with
         {
             SpaceId = Random.Guid(),
             Options = AnyOptions(),
@@ -132,6 +146,7 @@ internal sealed class PoolOperator(World world)
             Erases = deletes && store.KeptUntil is not null
                 || (deletes || action == PoolAction.BeginReplace) && Random.Chance(0.2),
             IsForced = Random.Chance(0.2),
+            FileBytes = backup?.Keys * Group.BytesPerKey ?? 0,
             Bump = action == PoolAction.BeginReplace ? Random.OneOf(0, 1_000_000_000) : 0,
         };
         var (isOwed, result) = (backup is not null && world.Promises.Owes(typed, store, list), (PoolResult?)null);
@@ -151,7 +166,7 @@ internal sealed class PoolOperator(World world)
             if (result?.Status == PoolStatus.Done)
             {
                 var intent = world.Data.Announce(typed, meant, listedAt);
-                result = await SendAsync(command, backup);
+                result = await world.Room.WatchAsync(command, result.Plan, SendAsync(command, backup));
                 intent.End(world.Now, isKnown: result is not null);
             }
 

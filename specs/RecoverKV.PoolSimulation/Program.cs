@@ -5,25 +5,26 @@ internal static class Program
 {
     private static int Main(string[] arguments)
     {
-        switch (arguments)
+        var evictsEarly = arguments is [.., "--evict-early"];
+        switch (evictsEarly ? arguments[..^1] : arguments)
         {
             case ["--trace", var text] when ulong.TryParse(text, out var seed):
-                return new World(seed, Console.Out).Run().Violations.Count > 0 ? 1 : 0;
+                return Math.Sign(new World(seed, Console.Out) { EvictsEarly = evictsEarly }.Run().Violations.Count);
             case ["--seeds", var range] when range.Split("..") is [var from, var to]
                 && uint.TryParse(from, out var first) && uint.TryParse(to, out var last) && first <= last:
-                return Run(first, last);
+                return Run(first, last, evictsEarly);
             default:
-                Console.Error.WriteLine("expected --seeds FROM..TO or --trace SEED");
+                Console.Error.WriteLine("expected --seeds FROM..TO or --trace SEED, and optionally --evict-early");
                 return 2;
         }
     }
 
-    private static int Run(uint first, uint last)
+    private static int Run(uint first, uint last, bool evictsEarly)
     {
         var (counts, failures, longest) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0, 0.0);
         Parallel.For(first, last + 1L, new() { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
         {
-            var world = new World((ulong)seed).Run();
+            var world = new World((ulong)seed) { EvictsEarly = evictsEarly }.Run();
             lock (counts)
             {
                 foreach (var (property, text) in world.Violations)

@@ -37,6 +37,7 @@ internal sealed class World
         ];
         (Members, Root, Faults) = (Machines[..members], new RootSpace(this, new StoreFigures(0, 1)), new(this));
         (Data, Service, Promises, Revisions) = (new(this), new(this), new(this), new(this));
+        (Room, IsCramped) = (new RoomProperty(this), seed % 2 == 0);
         Trace($"{members} members, {spares} spares, archive {HasArchive}, auto-replace-after {replaces}");
     }
 
@@ -47,6 +48,15 @@ internal sealed class World
     public Prng Random { get; }
 
     public bool HasArchive { get; }
+
+    /// <summary>Whether the random operator has small machines and large spaces.</summary>
+    public bool IsCramped { get; }
+
+    /// <summary>An injected bug, which is the rule of 0.5.0: the oldest kept data gives way until a wide margin and two
+    /// copies of a source fit, and no plan knows of it.</summary>
+    public bool EvictsEarly { get; init; }
+
+    public RoomProperty Room { get; }
 
     public Machine[] Machines { get; }
 
@@ -145,6 +155,7 @@ internal sealed class World
         Trace($"commit {space.Version}: {space.Directory} {space.Phase} {space.Kept?.State}");
         Data.Committed(old, space);
         Promises.Committed(old, space);
+        Room.Committed(old, space);
     }
 
     public void Logged(string node, LoggedEvent entry)

@@ -61,10 +61,11 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     {
         var (volume, limit) = (new Volume(directory), share ?? quota ?? long.MaxValue);
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
-        var ((used, quarantined), forCheckpoint) = (Used(), ForCheckpoint(most));
-        var shared = Shared?.Claim(used, () => ForCheckpoint(most));
+        var ((used, quarantined), before) = (Used(), ForCheckpoint(most));
+        var shared = Shared?.Claim(used, () => ForCheckpoint(most) + ForJournal(), most);
         var free = share is null ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
-        var needed = reserve + forCheckpoint;
+        // What a checkpoint writes or releases between the measurements must not count twice.
+        var needed = reserve + Math.Min(before, ForCheckpoint(most));
         // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
         if (_full is not null) needed += reserve;
         var (left, name) = share is null
@@ -149,6 +150,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         return Math.Max(0, most - CheckpointWal.LengthOf(file.FullName))
             + Math.Max(0, most - (file.Exists ? file.Length : 0));
     }
+
+    // The smallest write can make SQLite copy the whole write-ahead log into the journal, and the log keeps its length.
+    private long ForJournal() => CheckpointWal.LengthOf(Path.Combine(directory, JournalFile.Name));
 
     // Includes retired and quarantined files.
     private (long All, long Quarantined) Used()

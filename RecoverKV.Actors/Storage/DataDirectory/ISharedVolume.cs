@@ -12,11 +12,13 @@ internal interface ISharedVolume
     /// <summary>The number of nodes that write to it, which the directory of a key space does not tell.</summary>
     int Sharers { get; }
 
-    /// <summary>Reports the size of the replica's files, and what its next checkpoint may add. Kept data gives way to
-    /// that. Returns null if the replica has the node to itself. The function measures the latter, on any
-    /// thread.</summary>
-    VolumeShare? Claim(long used, Func<long> forCheckpoint);
+    /// <summary>Reports what the replica needs. Kept data gives way to that. Returns null if the replica has the node
+    /// to itself.</summary>
+    /// <param name="used">The size of its files.</param>
+    /// <param name="forCheckpoint">Measures what they may grow by without new data, on any thread.</param>
+    /// <param name="fileBytes">The estimated maximum size of its checkpoint file.</param>
+    VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0);
 
-    /// <summary>Deletes kept data until so many more bytes fit, or none is left.</summary>
+    /// <summary>Deletes kept data if that makes so many more bytes fit.</summary>
     void MakeRoom(long bytes);
 }

@@ -17,6 +17,9 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
     /// <summary>Until when the removed data can be brought back; null if it cannot.</summary>
     public DateTimeOffset? KeptUntil { get; init; }
 
+    /// <summary>The kept data that may give way.</summary>
+    public IReadOnlyList<SummaryStore> Evicted { get; init; } = [];
+
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     public static Option<bool> NewOption() => Arguments.Flag(DryRun, "Show what would happen, and change nothing.");
@@ -42,6 +45,7 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         yield return $"Plan for the key space {Space}: {Action}";
         if (Removed is not null) yield return $"  removes  {FailureText.OneLine($"{Removed}")}";
         if (Source is not null) yield return $"  source   {FailureText.OneLine($"{Source}")}";
+        foreach (var store in Evicted) yield return $"  evicts   {FailureText.OneLine($"{store}")}";
         if (Removed is not null)
             yield return $"  undo     {(KeptUntil is { } until ? $"possible until {Show(until)}" : "not possible")}";
     }
@@ -53,6 +57,7 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         json.WriteString("space", Space);
         Removed?.Write(json, "removed");
         Source?.Write(json, "source");
+        if (Evicted.Count > 0) json.WriteObjects("evicts", Evicted, store => store.WriteFields(json));
         json.WriteString("keptUntil", KeptUntil is { } until ? Show(until) : null);
         json.WriteStrings("warnings", Warnings);
     });

@@ -17,6 +17,7 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
         new(Verb, Command.To ?? Command.Space!, SummaryStore.Of(Plan.Removed), SummaryStore.Of(Plan.Source))
         {
             KeptUntil = Plan.KeptUntil,
+            Evicted = [.. (Plan.Evicted ?? []).Select(store => SummaryStore.Of(store)!)],
             Warnings = Warnings,
         };
 
@@ -63,8 +64,12 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
 
     /// <summary>Shows the summary and sends the command. Returns null for a dry run.</summary>
     public async Task<PoolResult?> RunAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, CancellationToken cancellation) =>
-        Summary.Announce(terminal, parsed) ? Report(terminal, await client.SendAsync(Command, cancellation)) : null;
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, CancellationToken cancellation)
+    {
+        if (!Summary.Announce(terminal, parsed)) return null;
+        await EvictionGuard.AskAsync(terminal, Plan, cancellation);
+        return Report(terminal, await client.SendAsync(Command, cancellation));
+    }
 
     /// <summary>Prints the new warnings of the result, and how to undo it. Returns it with all warnings.</summary>
     public PoolResult Report(Terminal terminal, PoolResult result)
@@ -74,6 +79,7 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
             terminal.Error.WriteLine(
                 $"{Failures.Prefix}the old data is kept"
                 + (kept.KeptUntil is { } until ? $" until {ChangeSummary.Show(until)}" : "")
+                + (Plan.Evicted?.Any(store => store.Id == kept.Id) == true ? ", unless it is evicted" : "")
                 + $"; to undo, run: recoverkv space undo {kept.Name} --cluster {kept.Id}");
         return result with { Warnings = [.. Warnings.Union(result.Warnings ?? [])] };
     }

@@ -18,12 +18,17 @@ internal sealed record SummaryStore(string? Space, Guid Id, long? Keys, string D
     public void Write(Utf8JsonWriter json, string name)
     {
         json.WriteStartObject(name);
+        WriteFields(json);
+        json.WriteEndObject();
+    }
+
+    public void WriteFields(Utf8JsonWriter json)
+    {
         json.WriteString("space", Space);
         json.WriteString("store", Id);
         if (Keys is { } keys) json.WriteNumber("keys", keys);
         else json.WriteNull("keys");
         json.WriteString("detail", Detail);
-        json.WriteEndObject();
     }
 
     /// <inheritdoc/>

@@ -14,11 +14,12 @@ internal sealed class SpaceRestore(
     /// <summary>The key space to read from an archive; null leaves that to the options.</summary>
     public string? From { get; init; }
 
-    /// <summary>Whether another store's data may replace a space without a question.</summary>
+    /// <summary>Whether no question is asked.</summary>
     public bool IsConfirmed { get; init; }
 
     // Archived is null for a source that is not an archive.
-    private sealed record Input(string File, BackupInfo Info, string Origin, List<StoreFigures>? Archived = null);
+    private sealed record Input(
+        string File, long FileBytes, BackupInfo Info, string Origin, List<StoreFigures>? Archived = null);
 
     public Task<int> RunAsync(NewSpace space, CancellationToken cancellation) =>
         InterruptSource.RunAsync(RestoreCommand.Failed, ended => RestoreAsync(space, ended), cancellation);
@@ -33,6 +34,7 @@ internal sealed class SpaceRestore(
         var input = RestoreCommand.IsArchive(source)
             ? await FromArchiveAsync(pool, space.Name, temporary, cancellation)
             : await FromFileAsync(temporary, cancellation);
+        change = await PoolChange.PlanAsync(client, change.Command with { FileBytes = input.FileBytes }, cancellation);
 
         var (id, added) = (input.Info.Cluster, BumpOf(input, change.Plan.Removed, pool.FiguresOf(space.Name)));
         var isForeign = space.Replaces && !pool.IsInLineage(space.Name, id);
@@ -44,6 +46,7 @@ internal sealed class SpaceRestore(
         if (!summary.Announce(terminal, parsed)) return ExitCode.Done;
         if (isForeign && !IsConfirmed)
             await Confirmation.AskAsync(terminal, $"Replace {space.Name} with it?", cancellation);
+        if (!IsConfirmed) await EvictionGuard.AskAsync(terminal, change.Plan, cancellation);
 
         await using var file = File.OpenRead(input.File);
         var result = await client.UploadAsync(change.Command, file, added, cancellation);
@@ -55,7 +58,8 @@ internal sealed class SpaceRestore(
     {
         var (file, info) = await BackupStreams.VerifyAsync(terminal, source, null, temporary, cancellation);
         return new Input(
-            file, info, $"at revision {info.Totals.Revision}, from {(source == "-" ? "standard input" : source)}");
+            file, EvictionGuard.FileBytesOf(file), info,
+            $"at revision {info.Totals.Revision}, from {(source == "-" ? "standard input" : source)}");
     }
 
     private async Task<Input> FromArchiveAsync(
@@ -66,7 +70,7 @@ internal sealed class SpaceRestore(
             parsed, source, progress, From is null ? null : pool.SelectionOf(From), cancellation, name);
         if (!ChangeSummary.IsDryRun(parsed))
             BackupCommands.Run(() => replay.Save(temporary, withHistory: bump.Keeps, cancellation));
-        return new Input(temporary, replay.Info, $"at {replay.Point}, from {source}", reached);
+        return new Input(temporary, replay.State.FileBytes, replay.Info, $"at {replay.Point}, from {source}", reached);
     }
 
     private long BumpOf(Input input, StoreInfo? replaced, IEnumerable<StoreFigures?> recorded)

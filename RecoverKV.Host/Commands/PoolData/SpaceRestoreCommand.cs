@@ -24,7 +24,7 @@ internal sealed class SpaceRestoreCommand
         Arguments.Flag("--erase", "Erase the replaced data at once. This cannot be undone.");
 
     private readonly Option<bool> _yes =
-        Arguments.Flag("--yes", "Do not ask before the data of another store replaces the space.");
+        Arguments.Flag("--yes", "Do not ask before another store's data replaces the space, or kept data is evicted.");
 
     // Without the environment's default, which would put one tenant's data into another's space.
     private readonly Option<string?> _from = Arguments.Text(

@@ -6,6 +6,8 @@ namespace RecoverKV.Host.Commands.Spaces;
 /// <summary>Looks after the key spaces on nodes that are stopped, removed or replaced.</summary>
 internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, params string[] nodes)
 {
+    private IReadOnlyList<string>? _confirmed;
+
     /// <summary>The spaces that need the nodes now.</summary>
     public async Task<IReadOnlyList<SpaceRisk>> RisksAsync(CancellationToken cancellation) =>
         (await client.SendAsync(New(PoolAction.CheckStop), cancellation)).Risks ?? [];
@@ -33,8 +35,9 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
         IReadOnlyList<SpaceMove> moves;
         try
         {
+            var shown = await ConfirmAsync(cancellation);
             var result = await client.SendAsync(New(PoolAction.Vacate) with { IsLasting = isLasting }, cancellation);
-            Warnings.Print(terminal, result.Warnings);
+            Warnings.Print(terminal, result.Warnings?.Except(shown));
             moves = result.Moves ?? [];
         }
         catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
@@ -62,6 +65,7 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     public async Task ClearAsync(bool onlyIfNeeded, CancellationToken cancellation)
     {
         if (await SpacesAsync(cancellation) is []) return;
+        await ConfirmAsync(cancellation);
         try
         {
             if (onlyIfNeeded && (await RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)) return;
@@ -75,6 +79,10 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
                 + $"{string.Join(", ", nodes)}; run `recoverkv pool drain` before you stop the node");
         }
     }
+
+    // Only before the first step, because the pool clears a replaced member by itself.
+    private async Task<IReadOnlyList<string>> ConfirmAsync(CancellationToken cancellation) =>
+        _confirmed ??= await EvictionGuard.ConfirmAsync(terminal, client, New(PoolAction.Vacate), cancellation);
 
     private PoolCommand New(PoolAction action) => new(action, Guid.NewGuid()) { Nodes = nodes };
 }

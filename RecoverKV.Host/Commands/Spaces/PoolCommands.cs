@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Spaces;
 
 namespace RecoverKV.Host.Commands;
@@ -48,9 +49,12 @@ internal static class PoolCommands
         var command = context.NewPoolCommand(name, description, parsed => async (client, end) =>
         {
             var (drained, isDryRun) = (node is null ? null : parsed.GetRequiredValue(node), !parsed.GetValue(apply));
-            var moves = await (drained is null
-                ? client.RebalanceAsync(isDryRun, end)
-                : client.DrainNodeAsync(drained, isDryRun, end));
+            var request = new PoolCommand(drained is null ? PoolAction.Rebalance : PoolAction.Drain, Guid.NewGuid())
+            {
+                Node = drained,
+                IsDryRun = isDryRun,
+            };
+            var moves = (await EvictionGuard.SendAsync(terminal, client, request, end)).Moves!;
             SpaceText.Print(terminal, parsed, moves);
             if ((await client.ReadViewAsync(Client.Contracts.ReadConsistency.Stale, end)).AllNodes
                 .Any(n => n.Node == drained))

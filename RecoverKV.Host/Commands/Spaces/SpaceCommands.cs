@@ -42,9 +42,8 @@ internal static class SpaceCommands
             var user = options.Administrator.Read(parsed, context.FreeInput);
             return async (client, end) =>
             {
-                var result = await client.SendAsync(
-                    RecoverKvClient.NewSpace(PoolAction.Create, parsed.GetRequiredValue(name), settings, user), end);
-                Warnings.Print(context.Terminal, result.Warnings);
+                var create = RecoverKvClient.NewSpace(PoolAction.Create, parsed.GetRequiredValue(name), settings, user);
+                var result = await EvictionGuard.SendAsync(context.Terminal, client, create, end);
                 SpaceText.Print(context.Terminal, parsed, result);
                 return ExitCode.Done;
             };
@@ -93,10 +92,12 @@ internal static class SpaceCommands
         {
             if (options.All.All(option => parsed.GetValue(option) is null))
                 throw new UsageException($"expected one of {string.Join(", ", options.All.Select(o => o.Name))}");
-            var settings = options.Read(parsed);
-            return Printing(
-                context, parsed,
-                (client, end) => client.UpdateSpaceAsync(parsed.GetRequiredValue(name), settings, end));
+            var update = new PoolCommand(PoolAction.Update, Guid.NewGuid(), parsed.GetRequiredValue(name))
+            {
+                Options = options.Read(parsed),
+            };
+            return Printing(context, parsed, async (client, end) =>
+                (await EvictionGuard.SendAsync(context.Terminal, client, update, end)).Spaces![0]);
         });
         command.Add(name);
         options = new SpaceSettingsOptions(command);
@@ -114,11 +115,12 @@ internal static class SpaceCommands
         });
         var command = context.NewPoolCommand("move", "Move a replica to another node", parsed => async (client, end) =>
         {
-            SpaceMove[] moves =
-            [
-                await client.MoveSpaceAsync(
-                    parsed.GetRequiredValue(name), parsed.GetRequiredValue(from), parsed.GetValue(to), end),
-            ];
+            var move = new PoolCommand(PoolAction.Move, Guid.NewGuid(), parsed.GetRequiredValue(name))
+            {
+                Node = parsed.GetRequiredValue(from),
+                To = parsed.GetValue(to),
+            };
+            var moves = (await EvictionGuard.SendAsync(context.Terminal, client, move, end)).Moves!;
             SpaceText.Print(context.Terminal, parsed, moves);
             return await waiting.WaitAsync(parsed, client, space => space.Name == moves[0].Space, end);
         });

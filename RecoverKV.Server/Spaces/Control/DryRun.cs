@@ -24,30 +24,30 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
         if (action is PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo)
         {
             var revival = Revival.Begin(survey, command);
-            var ((_, source, displaced), loss) = (revival, revival.Forecast(survey, command));
-            var end = displaced is null ? null : survey.KeptUntil;
-            return Result(survey, new(displaced?.Info, await CountAsync(survey, source), end), [loss]);
+            var (source, displaced) = (await CountAsync(survey, revival.Source), revival.Displaced?.Info);
+            var (space, disk) = (revival with { Source = revival.Source with { Info = source } }).Plan(survey, command);
+            return Result(new(displaced, source, displaced is null ? null : survey.KeptUntil), disk, space.Warnings);
         }
 
-        var record = new CatalogueEditor(survey, command).Edit().OfType<SpaceRecord>().FirstOrDefault();
+        var changes = new CatalogueEditor(survey, command).Edit();
+        var record = changes.OfType<SpaceRecord>().FirstOrDefault();
         var removed = deletes || action == PoolAction.BeginReplace
             ? await CountAsync(survey, NamedStore.Resolve(survey, command))
             : null;
         var until = deletes ? record?.Kept?.Until : removed is null || command.Erases ? null : survey.KeptUntil;
-        return Result(survey, new(removed, null, until), record?.Warnings ?? []);
+        // An open space still has the warnings of its creation.
+        var notes = record?.Phase == SpacePhase.Open ? null : record?.Warnings;
+        return Result(new(removed, null, until), DiskForecast.Of(survey, command, changes), notes);
     }
 
-    private static PoolResult Result(PoolSurvey survey, StorePlan plan, IEnumerable<string?> warnings)
+    private static PoolResult Result(StorePlan plan, DiskForecast disk, string[]? warnings)
     {
-        var holders = plan.KeptUntil is null ? [] : plan.Removed!.Nodes;
-        var full = Array.FindAll(holders, node => survey.Nodes.GetValueOrDefault(node)?.Report?.Free?.Surplus < 0);
-        if (full.Length > 0)
-            warnings = warnings.Append(
-                $"disk space is short on {string.Join(", ", full)}, where the old data will not be kept for an undo");
+        var evicted = disk.Evicted;
+        var isLost = evicted.Exists(own => own.Id == plan.Removed?.Id && !plan.Removed.Nodes.Except(own.Nodes).Any());
         return new PoolResult
         {
-            Plan = full.Length > 0 && full.Length == holders.Length ? plan with { KeptUntil = null } : plan,
-            Warnings = [.. warnings.OfType<string>()],
+            Plan = plan with { KeptUntil = isLost ? null : plan.KeptUntil, Evicted = evicted },
+            Warnings = [.. (warnings ?? []).Union(disk.Warnings)],
         };
     }
 

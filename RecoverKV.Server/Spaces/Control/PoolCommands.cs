@@ -44,7 +44,9 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         try
         {
             var command = JsonSerializer.Deserialize(json.Span, PoolJson.Default.PoolCommand);
-            return command is { Offset: >= 0, Bump: >= 0 } && command.Token != Guid.Empty ? command : null;
+            return command is { Offset: >= 0, Bump: >= 0, FileBytes: >= 0 } && command.Token != Guid.Empty
+                ? command
+                : null;
         }
         catch (JsonException)
         {
@@ -154,23 +156,23 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
     private async Task<PoolResult> EditAsync(PoolCommand command)
     {
         List<SpaceMove> moves = [];
+        List<string> warnings = [];
         if (command.Action is PoolAction.Drain or PoolAction.Undrain) await _creation.CheckUpgradedAsync();
         var after = await controller.EditAsync(survey =>
         {
             var editor = new CatalogueEditor(survey, command);
             var changes = editor.Edit();
             moves = editor.Moves;
+            warnings.AddRange(DiskForecast.Of(survey, command, changes).Warnings);
             return command.IsDryRun ? [] : changes;
         }, until: found =>
             command.Action != PoolAction.Vacate || new CatalogueEditor(found, command).PlanVacating() is []);
-        if (command.Action == PoolAction.Update) return List(after, command);
+        if (command.Action == PoolAction.Update) return List(after, command) with { Warnings = warnings };
         var kept = after.Kept.Where(store => store.Holders.Intersect(command.Nodes ?? []).Any())
             .Select(store => store.Space.Name).Distinct().ToList();
-        return new PoolResult
-        {
-            Moves = moves,
-            Warnings = kept is [] ? null
-                : [$"deleted data does not move, so an undo may need these nodes: {string.Join(", ", kept.Take(20))}"],
-        };
+        if (kept.Count > 0)
+            warnings.Add(
+                $"deleted data does not move, so an undo may need these nodes: {string.Join(", ", kept.Take(20))}");
+        return new PoolResult { Moves = moves, Warnings = warnings };
     }
 }

@@ -60,7 +60,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
         if (command.Action != PoolAction.FinishRestore)
         {
             await CheckUpgradedAsync();
-            await controller.EditAsync(survey => new CatalogueEditor(survey, command).Edit());
+            await controller.EditAsync(survey => Begin(survey, command));
             if (command.Action != PoolAction.Create) return new PoolResult();
         }
 
@@ -127,6 +127,11 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             };
         }
     }
+
+    private static IEnumerable<SpaceRecord> Begin(PoolSurvey survey, PoolCommand command) =>
+        from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
+        let evictions = DiskForecast.Of(survey, command, [space]).Warnings
+        select evictions is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. evictions] };
 
     // A replacement may always take what the old space has used, which may not have stopped yet.
     private static long? MemoryFor(PoolSurvey survey, SpaceRecord space) =>

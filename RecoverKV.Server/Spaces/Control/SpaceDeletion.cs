@@ -23,7 +23,12 @@ internal sealed class SpaceDeletion(IPoolNode host, PoolController controller)
             if (isStrict && warnings is [var missing]) throw new SpaceException(SpaceError.Unavailable, missing);
         }
 
-        var after = await controller.EditAsync(found => new CatalogueEditor(found, command).Edit());
+        var after = await controller.EditAsync(found =>
+        {
+            var changes = new CatalogueEditor(found, command).Edit();
+            warnings.AddRange(DiskForecast.Of(found, command, changes).Warnings);
+            return changes;
+        });
         if (command is { Erases: true, Space: { } name } && NamedStore.All(after, name).FindAll(store => !store.IsLive)
             is [_, ..] others)
             warnings.Add($"other data of {name} is left: {NamedStore.List(others)}");

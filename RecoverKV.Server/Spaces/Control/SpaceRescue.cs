@@ -108,29 +108,20 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         if (space.Nodes is [var first, ..] && (first != donor || space.IsLossy != loss is not null))
             throw new SpaceException(SpaceError.Unavailable, "the replicas have changed; repeat the command");
 
+        var findings = new RevivalPlan.Findings([.. found.Select(one => one.Node)], newest.Members, best.Figures, note);
         await controller.EditAsync(now => _creation.NewSpace(command) is { Nodes: [] } next ? [Place(now, next)] : []);
-        var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null) { Source = new(old, newest.View) };
-        // Data that lives on whole needs no second copy.
-        var erases = loss is null && command.Action != PoolAction.Rescue;
+        var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null)
+        {
+            Source = new(old, newest.View),
+            WorkingBytes = 2 * best.Figures.MaxFileBytes,
+        };
         return await _creation.OpenAsync(
-            command, prepare, (now, opened) => Retire(now, opened, orphan, best.Figures, erases));
+            command, prepare, (now, opened) => Retire(now, opened, orphan, best.Figures, findings.IsErasedBy(command)));
 
         SpaceRecord Place(PoolSurvey now, SpaceRecord next)
         {
-            var count = old.Target.Length > 0 ? old.Target.Length : newest.Members;
-            var quota = old.Quota > 0 ? old.Quota : Math.Max(CatalogueEditor.MinQuota, 2 * best.UsedBytes);
-            next = (next with { Quota = quota }).Using(best.UsedBytes);
-            var holders = found.Select(replica => replica.Node)
-                .Where(node => node == donor || now.Nodes.GetValueOrDefault(node)?.IsCandidate == true);
-            // The missing nodes of a rescue are lost, and those of an undo may be only down.
-            var nodes = new Placement(now).Repair(
-                next, holders, command.Action == PoolAction.Undo ? old.Target : [], count, best.UsedBytes);
-            string?[] notes =
-            [
-                note, .. CatalogueEditor.Shortage(nodes, count) ?? [],
-                next.EtcdPort != old.EtcdPort ? $"its etcd port {old.EtcdPort} is taken, so it has none" : null,
-            ];
-            return next with { Nodes = nodes, IsLossy = loss is not null, Warnings = [.. notes.OfType<string>()] };
+            var displaced = next.Replaces == old.Id ? null : NamedStore.Live(now, now.Catalogue.ById[next.Replaces]);
+            return RevivalPlan.Of(now, command, new Revival(next, orphan.Store, displaced), findings).Space;
         }
     }
 

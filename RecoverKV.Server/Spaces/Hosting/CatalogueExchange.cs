@@ -45,13 +45,15 @@ internal sealed class CatalogueExchange(IPoolNode host)
     /// <param name="sync">Its call.</param>
     /// <param name="report">The node's report, without the orphans.</param>
     /// <param name="stored">The replicas on its disk.</param>
-    public NodeResponse Respond(NodeCall.Sync sync, NodeReport report, IEnumerable<SpaceRecord> stored)
+    /// <param name="size">Measures the files of one.</param>
+    public NodeResponse Respond(
+        NodeCall.Sync sync, NodeReport report, IEnumerable<SpaceRecord> stored, Func<SpaceRecord, long?> size)
     {
         var (own, follows) = (host.Catalogue.Current, !report.IsForeign);
         var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
         var orphans = host.Catalogue.Identify(stored)
             .Where(space => !own.Decides(space) || !follows && space.Hosts.Contains(host.Self))
-            .Select(space => new OrphanReport(space, !follows));
+            .Select(space => new OrphanReport(space, !follows, size(space)));
         return new NodeResponse
         {
             Delta = follows ? own.After(sync.Delta.Version) : null,

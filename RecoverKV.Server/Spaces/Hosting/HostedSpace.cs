@@ -135,8 +135,12 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         return asking.IsCompletedSuccessfully ? await asking : null;
     }
 
-    public async Task<ReplicaReport> ReportAsync() => ReplicaReport.Of(
-        Id, await StatusAsync(), Store.Latency, Node.Access.State.IsEnabled, _host.PortProblems.GetValueOrDefault(Id));
+    public async Task<ReplicaReport> ReportAsync()
+    {
+        var (status, problem) = (await StatusAsync(), _host.PortProblems.GetValueOrDefault(Id));
+        var report = ReplicaReport.Of(Id, status, Store.Latency, Node.Access.State.IsEnabled, problem);
+        return report with { FileBytes = _disk.FileBytes, ClaimedBytes = _disk.Claimed };
+    }
 
     /// <summary>Turns clients away, and uploads all their writes. It stays closed for a few seconds more, in which it
     /// is to be deleted.</summary>

@@ -16,6 +16,8 @@ internal sealed class KeptReplicas(
 
     private readonly Lock _gate = new();
     private List<Entry> _entries = [];
+    private volatile Dictionary<Guid, long> _sizes = [];
+    private List<string>? _erased;
     private LocalCatalogue.Copy? _listed;
 
     private sealed record Entry(SpaceRecord Space, string Data)
@@ -47,21 +49,26 @@ internal sealed class KeptReplicas(
         }
     }
 
-    /// <summary>Deletes the oldest until the missing bytes are freed. They are measured in turn, so that two callers do
-    /// not both delete for one shortage.</summary>
-    public void GiveWay(Func<long> missing)
+    /// <summary>The size of one that has been measured. It does not wait for a deletion.</summary>
+    public long? SizeOf(Guid space) => _sizes.TryGetValue(space, out var bytes) ? bytes : null;
+
+    /// <summary>Deletes what <see cref="Eviction.Choose"/> says.</summary>
+    /// <param name="shortfalls">Is called in turn, so that two callers do not both delete for one shortage.</param>
+    /// <param name="isStuck">Whether the node cannot start, so that no undo or erasure can end.</param>
+    public void GiveWay(Func<IEnumerable<long>> shortfalls, bool isStuck = false)
     {
         lock (_gate)
         {
             if (!Expire()) return;
-            // The copy of a failed undo is about to be erased, and must not displace its own source.
-            var local = catalogue();
-            var erased = local.Current.ById.Values
-                .Where(space => space is { Phase: SpacePhase.Deleted, Kept: null } && runs(space.Id))
-                .Sum(space => SpaceFiles.SizeOf(local.DirectoryOf(space)));
-            for (var left = missing() - erased; left > 0 && Stopped() is [var entry, ..];)
+            var (stopped, local) = (Stopped(), catalogue());
+            if (!isStuck && local.IsUndoing(runs)) return;
+            // These files are about to go, such as the source of an undo, or the copy of a failed one.
+            var erased = isStuck ? 0 : (_erased ??= Erased(local)).Sum(SpaceFiles.SizeOf);
+            foreach (var entry in Eviction.Choose(stopped, e => e.Bytes ?? 0, shortfalls().Select(n => n - erased)))
             {
-                left -= Delete(entry, new LoggedEvent(
+                // An undo may have begun.
+                if (local.Own != _listed) return;
+                Delete(entry, new LoggedEvent(
                     LogEvents.KeptDataEvicted,
                     $"Deleted {entry.Data} ({entry.Bytes >> 20} MiB) early, because the disk is running short. This "
                     + $"node can no longer undo the deletion or replacement of the key space {entry.Space.Name}."));
@@ -81,17 +88,19 @@ internal sealed class KeptReplicas(
                 .. local.Dispensable(OnDisk(local))
                     .Select(space => known[space].FirstOrDefault() ?? new Entry(space, local.DirectoryOf(space))),
             ];
-            _listed = copy;
+            (_listed, _erased) = (copy, null);
         }
 
         var now = time.GetUtcNow();
         var stopped = _entries.FindAll(entry => entry.RetryAt <= now && !runs(entry.Space.Id));
-        foreach (var entry in stopped.Where(entry => entry.Bytes is null))
+        var unmeasured = stopped.FindAll(entry => entry.Bytes is null);
+        foreach (var entry in unmeasured)
         {
             entry.IsPartial = !Directory.Exists(entry.Data);
             entry.Bytes = entry.IsPartial ? 0 : SpaceFiles.SizeOf(entry.Data);
         }
 
+        if (unmeasured.Count > 0) _sizes = stopped.ToDictionary(entry => entry.Space.Id, entry => entry.Bytes ?? 0);
         Bytes = stopped.Sum(entry => entry.Bytes ?? 0);
         return stopped;
     }
@@ -101,7 +110,13 @@ internal sealed class KeptReplicas(
         .SelectMany(one => one.ById.Values).Where(space => space.Kept is not null).DistinctBy(space => space.Id)
         .Where(space => SpaceFiles.Exist(local.DirectoryOf(space)));
 
-    private long Delete(Entry entry, LoggedEvent done)
+    private List<string> Erased(LocalCatalogue local) =>
+    [
+        .. local.Current.Erased.Where(space => runs(space.Id) || SpaceFiles.Exist(local.DirectoryOf(space)))
+            .Select(local.DirectoryOf),
+    ];
+
+    private void Delete(Entry entry, LoggedEvent done)
     {
         Bytes -= entry.Bytes ?? 0;
         try
@@ -109,13 +124,11 @@ internal sealed class KeptReplicas(
             SpaceFiles.Delete(entry.Data);
             _entries.Remove(entry);
             log(done);
-            return entry.Bytes ?? 0;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             (entry.Bytes, entry.RetryAt) = (null, time.GetUtcNow() + RetryInterval);
             log(new LoggedEvent(LogEvents.SpaceFailed, $"Cannot delete {entry.Data} (will retry): {e.Message}"));
-            return 0;
         }
     }
 }

@@ -8,7 +8,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 internal sealed class KeptSweeper(SpaceHost host, Action<LoggedEvent> log)
 {
     // It looks again before a disk of this speed can have used up the surplus.
-    private const double BytesPerSecond = 1e9, MinSeconds = 0.05, MaxSeconds = 2;
+    private const double BytesPerSecond = 1e9, MinSeconds = 0.05, MaxSeconds = 2, WhileShort = 0.25;
 
     private readonly RepeatedProblem _problems = new(LogEvents.DiskSpaceUnknown, log);
 
@@ -19,7 +19,7 @@ internal sealed class KeptSweeper(SpaceHost host, Action<LoggedEvent> log)
     public void BeforeStart() => Try(() =>
     {
         if (!host.Catalogue.HasFiles || host.Disk.Surplus() >= 0) return;
-        using (DirectoryLock.Take(host.Settings.Data)) host.Disk.MakeRoom(0);
+        using (DirectoryLock.Take(host.Settings.Data)) host.Disk.MakeRoomForStart();
     });
 
     public async Task RunAsync(CancellationToken stop)
@@ -36,7 +36,10 @@ internal sealed class KeptSweeper(SpaceHost host, Action<LoggedEvent> log)
             hasAny = host.Kept.Expire();
             if (host.Kept.Bytes == 0) return;
             host.Disk.MakeRoom(0);
-            seconds = Math.Clamp(host.Disk.Surplus() / BytesPerSecond, MinSeconds, MaxSeconds);
+            // A shortage that kept data cannot end may last for long.
+            seconds = host.Disk.Surplus() is >= 0 and var surplus
+                ? Math.Clamp(surplus / BytesPerSecond, MinSeconds, MaxSeconds)
+                : WhileShort;
         });
         return hasAny ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan;
     }

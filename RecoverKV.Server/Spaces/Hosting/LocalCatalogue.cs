@@ -62,6 +62,16 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         .Where(space => space.Kept?.Until is not null && !Current.IsBeingReplaced(space))
         .OrderBy(space => space.Kept!.Since);
 
+    /// <summary>Whether an undo may be using this node's disk, so that no kept data gives way. The copy of a failed
+    /// undo counts until it has stopped.</summary>
+    public bool IsUndoing(Func<Guid, bool> runs)
+    {
+        var (catalogue, self) = (Current, settings.Self.Node.Name);
+        return catalogue.Unfinished.Exists(space => space.Source != Guid.Empty && (space.Nodes.Contains(self)
+                || catalogue.ById.GetValueOrDefault(space.Source)?.Kept?.Space.Hosts.Contains(self) != false))
+            || catalogue.Erased.Exists(space => space.Replaces != Guid.Empty && runs(space.Id));
+    }
+
     /// <summary>Reads the files. Without a usable copy, the node waits for the controller's.</summary>
     /// <param name="cluster">The default space in the data directory. A spare has none, and only its address tells it
     /// from a copy of itself.</param>

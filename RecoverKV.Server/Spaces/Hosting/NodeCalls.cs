@@ -148,6 +148,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var patience = Formation.Patience(await SpaceFiles.MeasureAsync(data, stop));
         var reading = OwnThread.Run(() =>
         {
+            host.Disk.MakeRoom(SpaceFiles.SizeOfDirectory(data));
             using var claim = host.Heap.Open();
             lock (_inspecting) return SpaceFiles.Inspect(data, call.View, claim.Loaded);
         });

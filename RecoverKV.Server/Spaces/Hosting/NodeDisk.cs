@@ -4,12 +4,13 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>Counts what a node's spaces really need of its volume. The node is short when the next checkpoints of all
 /// would not fit. The spaces that grow are then full, which leaves the rest of the volume to the others. Kept data
-/// gives way well before that. Thread-safe, and the methods block on the disk.</summary>
+/// gives way first. Thread-safe, and the methods block on the disk.</summary>
 internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<LoggedEvent> log)
 {
     private const long MiB = 1024 * 1024, ToleratedGrowth = MiB;
@@ -38,21 +39,35 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     }
 
     /// <summary>What can be written before kept data has to give way; negative if it has to now.</summary>
-    public long Surplus()
+    public long Surplus() => Headroom(0).Surplus;
+
+    /// <summary>What the node has left, beside so much memory.</summary>
+    public Headroom Headroom(long memory)
     {
         var (free, needed, total) = Measure();
-        return free - needed - MarginOf(total);
+        return new(memory, Free, (free - needed) / Sharers, (free - DiskQuota.ReserveOf(total)) / Sharers);
     }
-
-    // For what is written between two measurements.
-    private static long MarginOf(long total) => Math.Clamp(total / 8, 32 * MiB, 1024 * MiB);
 
     /// <inheritdoc cref="ISharedVolume.MakeRoom"/>
     public void MakeRoom(long bytes)
     {
-        // Nothing gives way to a file that would not fit anyway.
-        if (bytes > 0 && Measure().Free + kept.Bytes < bytes) return;
-        if (Surplus() < bytes) kept.GiveWay(() => bytes - Surplus());
+        if (Surplus() < bytes) kept.GiveWay(() => Shortfalls(bytes));
+    }
+
+    public void MakeRoomForStart()
+    {
+        MakeRoom(0);
+        DiskQuota.GiveBack(settings.Data);
+        kept.GiveWay(() => [Eviction.MinFree - Measure().Free], isStuck: true);
+    }
+
+    // The nodes of one volume all see a shortage, and each frees its part. Only this one knows of a planned file.
+    private IEnumerable<long> Shortfalls(long bytes)
+    {
+        var (free, needed, total) = Measure();
+        return Eviction
+            .Goals(needed, Sharers * DiskQuota.ReserveOf(total), _claims.Values.Select(claim => Sharers * claim.Bytes))
+            .Select(goal => (goal + bytes - free) / (bytes > 0 ? 1 : Sharers));
     }
 
     /// <param name="data">The size of the replica's keys and values, and whether it has served.</param>
@@ -69,16 +84,24 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         var (free, total) = (volume.AvailableFreeSpace, volume.TotalSize);
         // A replica needs up to two reserves by itself. The fourth keeps the state from flapping.
         var needed = Sharers * (Volatile.Read(ref _forCheckpoints) + (_isShort ? 4 : 3) * DiskQuota.ReserveOf(total));
-        if (free < needed + MarginOf(total)) needed -= Sharers * WrittenSinceClaims();
+        if (free < needed + Math.Clamp(total / 8, 32 * MiB, 1024 * MiB))
+        {
+            needed -= Sharers * WrittenSinceClaims();
+            // A checkpoint may have released its write-ahead log meanwhile, which its claim then includes again.
+            free = Math.Max(free, volume.AvailableFreeSpace);
+        }
+
         Free = Math.Max(0, free + kept.Bytes - needed) / Sharers;
         return (free, needed, total);
     }
 
-    // A checkpoint that is being written would otherwise count twice. Only the few largest claims are measured again.
+    // A checkpoint that is being written would otherwise count twice, and one that has ended since its claim not at
+    // all. Only the few largest replicas are measured again.
     private long WrittenSinceClaims()
     {
         var least = Volatile.Read(ref _forCheckpoints) / 16;
-        return _claims.Values.Where(claim => claim.Bytes > least).Sum(claim => claim.Bytes - claim.Measure());
+        return _claims.Where(claim => Math.Max(claim.Value.Bytes, claim.Key.FileBytes) > least)
+            .Sum(claim => claim.Value.Bytes - claim.Value.Measure());
     }
 
     private VolumeShare? Share()
@@ -105,9 +128,14 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         /// <inheritdoc/>
         public int Sharers => node.Sharers;
 
+        public long Claimed => Volatile.Read(ref _forCheckpoint);
+
+        public long FileBytes { get; private set; }
+
         /// <inheritdoc/>
-        public VolumeShare? Claim(long used, Func<long> forCheckpoint)
+        public VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0)
         {
+            FileBytes = fileBytes;
             Set(used, forCheckpoint());
             node._claims[this] = (_forCheckpoint, forCheckpoint);
             var share = node.Share();

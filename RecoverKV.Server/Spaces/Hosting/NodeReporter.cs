@@ -35,8 +35,22 @@ internal sealed class NodeReporter(SpaceHost host)
             IsForeign = !follows,
             MaxReplicas = settings.Pool.MaxReplicas,
             DiskCapacity = host.Disk.Capacity(first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
-            Free = new Headroom(host.Memory.Free, host.Disk.Free, host.Disk.Surplus()),
+            Free = host.Disk.Headroom(host.Memory.Free),
         };
-        return await OwnThread.Run(() => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root)));
+        return await OwnThread.Run(
+            () => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root), SizeOf));
+    }
+
+    private long? SizeOf(SpaceRecord stopped)
+    {
+        try
+        {
+            return host.Kept.SizeOf(stopped.Id) ?? SpaceFiles.SizeOfDirectory(host.Catalogue.DirectoryOf(stopped));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // One unreadable directory must not make the node look down.
+            return null;
+        }
     }
 }

@@ -120,7 +120,10 @@ internal static class SpaceFiles
                 epoch, FactCodec.Encode(new ViewAccepted(found.View, [], Uid.Zero)), found.View.Members.Length,
                 found.Usable.Value, found.IsWhole && !found.IsOfOtherHistory && !current.IsJoint
                     && current.HasMember(member),
-                core.Space.Usage.Memory, core.State.Revision, core.State.Count);
+                core.Space.Usage.Memory, core.State.Revision, core.State.Count)
+            {
+                FileBytes = core.State.FileBytes,
+            };
         }
     }
 
@@ -135,7 +138,8 @@ internal static class SpaceFiles
         PutInPlace(data, settings);
     }
 
-    private static long SizeOfDirectory(string path)
+    /// <summary>The size of a replica without its working copies.</summary>
+    public static long SizeOfDirectory(string path)
     {
         try
         {

@@ -69,6 +69,9 @@ internal abstract record NodeCall
 
         /// <summary>For a rescue, the replica that takes the place of a backup.</summary>
         public Inspect? Source { get; init; }
+
+        /// <summary>For a rescue, the disk space for a backup of that replica and for its restore.</summary>
+        public long WorkingBytes { get; init; }
     }
 }
 
@@ -84,7 +87,10 @@ internal abstract record NodeCall
 internal sealed record Remains(
     long Epoch, byte[] View, int Members, long Uid, bool IsIntact, long UsedBytes, long Revision = 0, long Keys = 0)
 {
-    internal StoreFigures Figures => new(Uid, Revision, Keys, UsedBytes);
+    /// <inheritdoc cref="StoreFigures.FileBytes"/>
+    public long FileBytes { get; init; }
+
+    internal StoreFigures Figures => new(Uid, Revision, Keys, UsedBytes) { FileBytes = FileBytes };
 }
 
 /// <summary>How well a node serves a space. The numbers are part of the wire format.</summary>

@@ -79,6 +79,10 @@ internal sealed class Catalogue
     /// <summary>The spaces that are being created.</summary>
     public List<SpaceRecord> Unfinished => field ??= [.. Spaces.Values.Where(space => space.Phase != SpacePhase.Open)];
 
+    /// <summary>The deleted spaces whose files are not kept.</summary>
+    public List<SpaceRecord> Erased =>
+        field ??= [.. ById.Values.Where(space => space is { Phase: SpacePhase.Deleted, Kept: null })];
+
     private ILookup<string, SpaceRecord> ByDirectory => field ??= ById.Values.ToLookup(space => space.Directory);
 
     /// <summary>The record of a replica's directory, whose name has only a part of the id.</summary>

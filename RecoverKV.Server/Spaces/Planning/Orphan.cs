@@ -6,7 +6,8 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <summary>A replica on a node's disk that the pool's catalogue neither runs nor erases.</summary>
 /// <param name="Space">Its last record. If that is lost, it has no quota, no nodes and only a part of its id.</param>
 /// <param name="IsRunning">Whether it still serves for its former pool.</param>
-internal sealed record OrphanReport(SpaceRecord Space, bool IsRunning);
+/// <param name="Bytes">The size of its files; null if that is unknown.</param>
+internal sealed record OrphanReport(SpaceRecord Space, bool IsRunning, long? Bytes = null);
 
 /// <summary>A space whose replicas keep their files, but do not run for this pool: they have outlived their
 /// catalogue, or the space has been deleted or replaced.</summary>

@@ -3,8 +3,9 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>Chooses nodes for replicas: first by zone, then by the share of their memory that is reserved. It remembers
-/// its own choices, so one instance makes one plan. Deterministic, and not thread-safe.</summary>
+/// <summary>Chooses nodes for replicas: first by zone, then where no kept data gives way, then by the share of their
+/// memory that is reserved. It remembers its own choices, so one instance makes one plan. Deterministic, and not
+/// thread-safe.</summary>
 internal sealed class Placement
 {
     // Data is in the checkpoint and in its write-ahead log, in pages that may be half empty.
@@ -118,12 +119,15 @@ internal sealed class Placement
     public string? Choose(SpaceRecord space, IReadOnlyCollection<string> staying, long? repairBytes = null)
     {
         var zones = staying.Select(node => _nodes[node].Zone).ToArray();
-        var cost = _survey.CostOf(space);
+        var (cost, bytes) = (_survey.CostOf(space), repairBytes ?? _survey.BestReportOf(space).UsedBytes);
         return Best(node => Fits(space, node, cost)) ?? Best(node => HasRoom(node, repairBytes));
 
         string? Best(Func<string, bool> fits) => _candidates
             .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name) && fits(node.Name))
-            .MinBy(node => (Crowding(node, zones), node.ShareWith(space.Cost)))?.Name;
+            .MinBy(node => (Crowding(node, zones), MayEvict(node), node.ShareWith(space.Cost)))?.Name;
+
+        bool MayEvict(Node node) => _survey.Nodes[node.Name].Report?.Free?.Surplus
+            < DiskPerByte * (node.Incoming + bytes + SpaceRecord.Overhead);
     }
 
     /// <summary>The nodes of a store that takes the place of another. They are fewer than wanted if the pool has no

@@ -6,8 +6,9 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <summary>What a node has left, in bytes.</summary>
 /// <param name="Memory">For keys and values.</param>
 /// <param name="Disk">Including kept data.</param>
-/// <param name="Surplus">What it can write before kept data gives way; negative if it keeps none.</param>
-internal sealed record Headroom(long Memory, long Disk, long Surplus = 0);
+/// <param name="Surplus">What it can write before kept data gives way; negative if it is short.</param>
+/// <param name="Volume">What temporary files can take of the volume; null from a node of 0.5.0.</param>
+internal sealed record Headroom(long Memory, long Disk, long Surplus = 0, long? Volume = null);
 
 /// <summary>What a node says about itself.</summary>
 /// <param name="Version">That of its catalogue.</param>
@@ -114,6 +115,12 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
 
     public bool HasData(SpaceRecord space, string node) =>
         _replicas[space.Id].Any(replica => replica.Node == node && replica.Report.Epoch > 0);
+
+    /// <summary>The size of a replica's files, running or not; null if its node has not reported it.</summary>
+    public long? DiskBytesOf(SpaceRecord space, string node) =>
+        Nodes.GetValueOrDefault(node)?.Report?.Orphans
+            .FirstOrDefault(one => one.Space.Name == space.Name && one.Space.Directory == space.Directory)?.Bytes
+        ?? ReportsOf(space).GetValueOrDefault(node)?.DiskBytes;
 
     public bool Responds(string node) => Nodes.GetValueOrDefault(node)?.Report is not null;
 

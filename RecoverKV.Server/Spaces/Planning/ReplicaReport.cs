@@ -20,6 +20,12 @@ internal sealed record ReplicaReport(Guid Space)
     public int Learners { get; init; }
     public long UsedBytes { get; init; }
     public long DiskBytes { get; init; }
+
+    /// <inheritdoc cref="StoreFigures.FileBytes"/>
+    public long FileBytes { get; init; }
+
+    /// <summary>What its node keeps free for it.</summary>
+    public long ClaimedBytes { get; init; }
     public long Keys { get; init; }
     public long Revision { get; init; }
     public long Uid { get; init; }
@@ -30,7 +36,7 @@ internal sealed record ReplicaReport(Guid Space)
     public string? Problem { get; init; }
 
     /// <summary>Null if it has no data.</summary>
-    internal StoreFigures? Figures => Epoch > 0 ? new StoreFigures(Uid, Revision, Keys, UsedBytes) : null;
+    internal StoreFigures? Figures => Epoch > 0 ? new(Uid, Revision, Keys, UsedBytes) { FileBytes = FileBytes } : null;
 
     public static ReplicaReport Of(
         Guid space, NodeStatus? status, RecentLatency latency, bool isAuthEnabled, string? portProblem)

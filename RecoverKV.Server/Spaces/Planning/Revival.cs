@@ -33,7 +33,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         };
         var revival = new Revival(space, source, displaced);
         // An undo that cannot succeed must not stop the live space.
-        if (source.IsKept) revival.Forecast(survey, command);
+        if (source.IsKept) revival.Plan(survey, command);
         return revival;
     }
 
@@ -77,7 +77,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     public string? Forecast(PoolSurvey survey, PoolCommand command)
     {
         var old = Source.Space;
-        var present = Source.Stopped?.Holders.Length ?? old.Hosts.Count(node => survey.HasData(old, node));
+        var present = HoldersIn(survey).Length;
         if (present == 0 && !Source.IsLive) throw NoData(command);
         // The record may not name the members of the view, so this refuses only to spare a live space the outage.
         var asked = Displaced is not null && old.Phase == SpacePhase.Open
@@ -85,6 +85,20 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
             : command with { Action = PoolAction.Rescue };
         return LossOf(asked, survey, old, present, old.Nodes.Length);
     }
+
+    /// <summary>The plan as far as the survey shows it.</summary>
+    public RevivalPlan Plan(PoolSurvey survey, PoolCommand command)
+    {
+        var holders = HoldersIn(survey);
+        return RevivalPlan.Of(
+            survey, command, this, new(holders, holders.Length, Source.Info.Figures, Forecast(survey, command)));
+    }
+
+    private string[] HoldersIn(PoolSurvey survey) =>
+    [
+        .. (Source.Stopped?.Holders ?? Source.Space.Hosts.Where(node => survey.HasData(Source.Space, node)))
+            .Order(StringComparer.Ordinal),
+    ];
 
     // An undo takes the name only from what has replaced its store, and never from a space that has reused the name.
     private static NamedStore? SuccessorOf(PoolSurvey survey, PoolCommand command, SpaceRecord old, string name)

@@ -52,7 +52,7 @@ public sealed class KeptReplicasSpec : TimeProvider, IDisposable
     {
         foreach (var (name, since) in new[] { ("a", 2), ("b", 3), ("c", 1) }) await KeepAsync(name, since, 24);
 
-        _kept.GiveWay(() => 101);
+        _kept.GiveWay(() => [101]);
 
         Assert.Equal(("b", 100), (Left, _kept.Bytes));
         Assert.Equal([LogEvents.KeptDataEvicted, LogEvents.KeptDataEvicted], _logged);
@@ -68,7 +68,7 @@ public sealed class KeptReplicasSpec : TimeProvider, IDisposable
         await CommitAsync(new SpaceRecord(Guid.NewGuid(), "c", SpacePhase.Restoring, 0, []) { Source = source.Id });
         _hour = 2;
 
-        _kept.GiveWay(() => 1000);
+        _kept.GiveWay(() => [100, 1000], isStuck: true);
 
         Assert.Equal(("abc", 0), (Left, _kept.Bytes));
         _running = Guid.Empty;
@@ -83,9 +83,26 @@ public sealed class KeptReplicasSpec : TimeProvider, IDisposable
         _running = copy.Id;
         await CommitAsync(copy.Delete());
 
-        _kept.GiveWay(() => 100);
+        _kept.GiveWay(() => [100]);
         Assert.Equal("ab", Left);
-        _kept.GiveWay(() => 101);
+        _kept.GiveWay(() => [101]);
+        Assert.Equal("b", Left);
+    }
+
+    [Fact]
+    public async Task Nothing_gives_way_during_an_undo_or_to_its_source_that_is_about_to_be_erased()
+    {
+        await KeepAsync("a", 0, 24);
+        var source = await KeepAsync("b", 1, 24);
+        var copy = new SpaceRecord(Guid.NewGuid(), "b", SpacePhase.Restoring, 0, ["a"]) { Source = source.Id };
+        await CommitAsync(copy);
+        _kept.GiveWay(() => [100]);
+        await CommitAsync(source.Delete());
+        await CommitAsync(copy with { Phase = SpacePhase.Open });
+        _kept.GiveWay(() => [100]);
+
+        Assert.Equal("ab", Left);
+        _kept.GiveWay(() => [100], isStuck: true);
         Assert.Equal("b", Left);
     }
 

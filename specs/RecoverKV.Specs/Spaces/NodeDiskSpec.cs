@@ -25,4 +25,17 @@ public sealed class NodeDiskSpec
         forCheckpoint = 0;
         Assert.Equal(0, steady.Claim(0, () => 0)!.Floor);
     }
+
+    [Fact]
+    public async Task A_claim_from_the_middle_of_a_checkpoint_is_measured_again()
+    {
+        await using var pool = await StartAsync(1, 0);
+        var (disk, written) = (pool["node1"].Server.Spaces.Host.Disk, 0L);
+        disk.Open(() => (0, true)).Claim(0, () => TooMuch - written, TooMuch);
+        disk.Open(() => (0, true)).Claim(0, () => written, TooMuch);
+
+        written = TooMuch;
+
+        Assert.True(disk.Surplus() < 0);
+    }
 }

@@ -23,10 +23,18 @@ public sealed class PoolSimulationSpec
         [
             .. commands.SelectMany(name => new[] { $"{name} Done", $"{name} Refused", $"{name} interrupted" }),
             "Undo owed", "BeginReplace owed", "kept data expired", "kept data gave way", "second restore",
-            "revisions repeated", "member removed",
+            "revisions repeated", "member removed", "eviction announced", "own eviction announced", "undo lacks disk",
         ];
         Assert.Empty(situations.Except(reached));
     }
+
+    [Theory]
+    [InlineData(RoomProperty.Real)]
+    [InlineData(RoomProperty.Undo)]
+    [InlineData(RoomProperty.Announced)]
+    public void Early_eviction_is_found(string property) => Assert.Contains(
+        Enumerable.Range(1, 500),
+        half => new World(2 * (ulong)half) { EvictsEarly = true }.Run().Violations.ContainsKey(property));
 
     [Fact]
     public void An_undo_from_an_intact_majority_goes_on_when_the_third_node_returns()

@@ -61,8 +61,6 @@ public sealed class ShortNodeSpec
         await FillAsync(steady, 40);
         var old = await node.CreateAsync("old", 32);
         await FillAsync(old, 20);
-        // The overwrites below are stored three times, which takes this volume's whole margin of 12 MiB. The steady
-        // space's checkpoint then fits only while the others do not all write theirs.
         await old.CheckpointAsync("node1");
 
         var refusal = await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(growing, 40));

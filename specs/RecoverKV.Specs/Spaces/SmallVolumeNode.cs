@@ -3,7 +3,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Specs.Spaces;
 
-/// <summary>A node process whose data directory is a file system of 256 MiB, in a mount namespace.</summary>
+/// <summary>A node process whose data directory is a small file system, in a mount namespace.</summary>
 internal sealed class SmallVolumeNode : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -11,7 +11,7 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     private readonly int _port = Ports.Next();
     private readonly Process _shell;
 
-    public SmallVolumeNode()
+    public SmallVolumeNode(int mebibytes = 256)
     {
         Directory.CreateDirectory(_folder.File("data"));
         File.WriteAllText(_folder.File("node.conf"), $$"""
@@ -22,7 +22,7 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
             """);
         // The lines of its input start and kill the node in turn.
         var script = $"""
-            mount -t tmpfs -o size=256m tmpfs data || exit
+            mount -t tmpfs -o size={mebibytes}m tmpfs data || exit
             while read _; do
               {TestedProgram.InShell} node --config node.conf >> log 2>&1 &
               read _; kill -9 $!; wait; echo
@@ -41,6 +41,12 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     /// <summary>The names of the spaces that have a directory.</summary>
     public string Directories => string.Join(
         ' ', Directory.GetDirectories($"{Data}/spaces").Select(path => Path.GetFileName(path).Split('.')[0]).Order());
+
+    /// <summary>Whether the replica of a key space has yet to close its files.</summary>
+    public bool HasOpenJournals => Directory.GetDirectories($"{Data}/spaces")
+        .Any(path => new FileInfo($"{path}/journal.db-wal") is { Exists: true, Length: > 0 });
+
+    public string Contact => $"127.0.0.1:{_port}";
 
     private string Data => $"/proc/{_shell.Id}/root{_folder.File("data")}";
 
@@ -67,8 +73,12 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     public void Fill()
     {
         File.Delete($"{Data}/reserve");
-        File.WriteAllBytes($"{Data}/spaces/filler", new byte[new DriveInfo(Data).AvailableFreeSpace]);
+        Leave(0);
     }
+
+    /// <summary>Takes all but so many bytes of the volume.</summary>
+    public void Leave(long bytes) =>
+        File.WriteAllBytes($"{Data}/spaces/filler", new byte[new DriveInfo(Data).AvailableFreeSpace - bytes]);
 
     public async ValueTask DisposeAsync()
     {
@@ -82,7 +92,7 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     private async Task<RecoverKvClient> ConnectAsync(string? space)
     {
         _clients.Add(await RecoverKvClient.ConnectAsync(
-            $"127.0.0.1:{_port}", new() { Space = space, Deadline = Poll.Limit, ConnectTimeout = Poll.Limit }));
+            Contact, new() { Space = space, Deadline = Poll.Limit, ConnectTimeout = Poll.Limit }));
         return _clients[^1];
     }
 }

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Monitoring;
 using static RecoverKV.Specs.Protocol.Given;
@@ -117,4 +118,37 @@ public sealed class DiskQuotaSpec : IDisposable
     [Fact]
     public void What_can_be_forgotten_has_an_eighth_of_the_room() =>
         Assert.Equal(8 * MiB, DiskQuota.ShareOf(_folder.Path, 64 * MiB));
+
+    [Fact]
+    public void A_claim_includes_what_the_journal_has_yet_to_copy_from_its_log()
+    {
+        var claimed = 0L;
+        File("journal.db-wal", 8 * MiB);
+
+        new DiskQuota(_folder.Path, null, 1) { Shared = new SharedVolume(bytes => claimed = bytes) }
+            .Look(MiB, 64 * MiB);
+
+        Assert.Equal(10 * MiB, claimed);
+    }
+
+    [Fact]
+    public void What_a_checkpoint_writes_during_a_check_is_no_longer_needed()
+    {
+        var room = new DiskQuota(_folder.Path, null, 1) { Shared = new SharedVolume(_ => File("store.db-wal", MiB)) };
+
+        Assert.EndsWith("may need 80 MiB", room.Look(40 * MiB, 64 * MiB), StringComparison.Ordinal);
+    }
+
+    private sealed class SharedVolume(Action<long> claimed) : ISharedVolume
+    {
+        public int Sharers => 1;
+
+        public VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0)
+        {
+            claimed(forCheckpoint());
+            return null;
+        }
+
+        public void MakeRoom(long bytes) => throw new NotSupportedException();
+    }
 }
