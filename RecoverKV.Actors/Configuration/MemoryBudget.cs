@@ -41,7 +41,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public long Ceiling => (Quota + Heap) / 2;
 
     /// <summary>The most that a setting can give to one buffer.</summary>
-    public long MaxBuffer => OfWrites(32, Math.Max(8 * MiB, 2L * FrameSize), long.MaxValue);
+    public long MaxBuffer => OfWrites(32, Math.Max(8 * MiB, 2 * Frame), long.MaxValue);
 
     /// <summary>The most requests that a setting can let wait. Each takes about 512 bytes beside its content.</summary>
     public long MaxRequests => MaxBuffer / 512;
@@ -53,13 +53,13 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public long Log => OfWrites(64, MiB, 16 * MiB);
 
     /// <summary>Entries that a replica has received while it catches up, and cannot write or apply yet.</summary>
-    public long CatchUp => OfWrites(16, 4L * FrameSize, 256 * MiB);
+    public long CatchUp => OfWrites(16, Math.Max(FrameSize, 4 * Frame), 256 * MiB);
 
     /// <summary>Messages that wait to be sent to one peer.</summary>
     public long PeerLink => OfWrites(16, 4L * FrameSize, 64 * MiB);
 
     /// <summary>Writes that wait for a uid.</summary>
-    public long WaitingWrites => OfWrites(32, 2L * FrameSize, 64 * MiB);
+    public long WaitingWrites => OfWrites(32, 2 * Frame, 64 * MiB);
 
     /// <summary>Reads that wait for a commit.</summary>
     public long WaitingReads => Share(64, FrameSize, 64 * MiB);
@@ -71,7 +71,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public long NativeResponses => Frames(24, 48 * MiB);
 
     /// <summary>Requests that the fronts are receiving or handling, with the copies that they make.</summary>
-    public long Requests => OfWrites(12, 4L * FrameSize, 1024 * MiB);
+    public long Requests => OfWrites(12, MinMessages, 1024 * MiB);
 
     /// <summary>Responses that the fronts are collecting or sending.</summary>
     public long Responses => Frames(12, 2048 * MiB);
@@ -93,6 +93,11 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
 
     /// <summary>The number of connections to one port.</summary>
     public int Connections => (int)Share(256 * KiB, 1024, int.MaxValue);
+
+    // The frame size, as far as this limit affords buffers of several frames.
+    private long Frame => Math.Min(FrameSize, Math.Max(Limit, 2 * Base) / FramesInLimit);
+
+    private long MinMessages => Math.Max(2L * FrameSize, 4 * Frame);
 
     /// <summary>The budget whose <see cref="Quota"/> is this one.</summary>
     public MemoryBudget ForQuota(long quota) => this with { Limit = Math.Min(Limit, Base + quota / 2 * 5) };
@@ -156,5 +161,5 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     private long OfWrites(long divisor, long least, long most) =>
         Share(divisor, least, Math.Min(most, 2 * (Limit - 416 * MiB) / divisor));
 
-    private long Frames(long divisor, long most) => Share(divisor, 4L * FrameSize, most);
+    private long Frames(long divisor, long most) => Share(divisor, MinMessages, most);
 }

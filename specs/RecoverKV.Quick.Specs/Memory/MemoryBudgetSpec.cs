@@ -89,6 +89,7 @@ public sealed class MemoryBudgetSpec
         Assert.All(
             [memory.NativeRequests, memory.NativeResponses, memory.Requests, memory.Responses, memory.PeerLink],
             bytes => Assert.True(bytes >= 2 * 64 * MiB));
+        Assert.Equal((8 * MiB, 64 * MiB, 128 * MiB), (memory.WaitingWrites, memory.CatchUp, memory.Requests));
     }
 
     [Fact]

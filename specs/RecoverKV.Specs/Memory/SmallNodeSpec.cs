@@ -27,7 +27,7 @@ public sealed class SmallNodeSpec(ITestOutputHelper output)
     public async Task It_returns_with_the_replicas_that_fit_and_starts_the_other_when_memory_is_free()
     {
         await using var pool = await TestPool.StartAsync(3, 0, node =>
-            "overbook { memory = 10, disk = 10 }" + (node == "node3" ? ", memory-limit = 256MiB" : ""));
+            "overbook.memory = 10, overbook.disk = 10" + (node == "node3" ? ", memory-limit = 256MiB" : ""));
         string[] names = ["a", "b"];
         foreach (var name in names) await pool.Admin.CreateSpaceAsync(name, new() { QuotaBytes = 80 * TestPool.MiB });
         await pool["node3"].StopAsync();
