@@ -82,6 +82,8 @@ internal static class LogEvents
     public static readonly LogEventType CommittedWritesMissing = new(3007, nameof(CommittedWritesMissing), Information);
     public static readonly LogEventType HistoriesDiffer = new(3008, nameof(HistoriesDiffer), Information);
     public static readonly LogEventType DigestsDiffer = new(3009, nameof(DigestsDiffer), Warning);
+    public static readonly LogEventType StateTransferRestarted = new(3010, nameof(StateTransferRestarted), Warning);
+    public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
 
     // Storage
     public static readonly LogEventType DataDirectoryUnavailable = new(4000, nameof(DataDirectoryUnavailable), Warning);

@@ -88,6 +88,18 @@ internal enum InjectedBugs
     /// <summary>R10: a replica that took a peer's state gives up what its log had beyond it.</summary>
     TransferWithoutTail,
 
+    /// <summary>R10: the parts of a state are written in the order of their arrival.</summary>
+    PartsInAnyOrder,
+
+    /// <summary>R10: the sequencer ignores the write rate that the sender of a state asks for.</summary>
+    WritersNotSlowed,
+
+    /// <summary>R10: writers are slowed for a receiver that makes no progress.</summary>
+    StalledReceiverSlows,
+
+    /// <summary>R10: a checkpoint is kept for a receiver that has reported the end of its transfer.</summary>
+    EndedTransferHeld,
+
     /// <summary>What adds data is taken without a look at the room that there is.</summary>
     QuotaIgnored,
 

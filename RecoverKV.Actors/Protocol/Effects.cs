@@ -81,8 +81,8 @@ public abstract record Effect
     /// all entries up to <paramref name="To"/>.</summary>
     public sealed record Forget(long Before, Uid To) : Effect;
 
-    /// <summary>R10: read the next part of the checkpoint on the disk, which must be of the uid asked for, and send it
-    /// as <see cref="StatePage"/>.</summary>
+    /// <summary>R10: read the next parts of the checkpoint on the disk, which must be of the uid asked for, and hand
+    /// them to <see cref="ReplicaCore.StateRead"/>.</summary>
     internal sealed record ServeState(NodeId To, FetchState Request) : Effect;
 
     /// <summary>R10: write a part of the state that a peer sends beside the checkpoint, and report it with
@@ -91,7 +91,8 @@ public abstract record Effect
     /// <param name="At">The uid of that state.</param>
     /// <param name="IsFirst">Whether what was written of another one goes.</param>
     /// <param name="Chunk">The part.</param>
-    internal sealed record TakeState(Uid At, bool IsFirst, StateChunk Chunk) : Effect;
+    /// <param name="IsUrgent">See <see cref="StatePage.IsUrgent"/>.</param>
+    internal sealed record TakeState(Uid At, bool IsFirst, StateChunk Chunk, bool IsUrgent = false) : Effect;
 
     /// <summary>R10: what was taken of a peer's state is of no use any more.</summary>
     internal sealed record DropState : Effect;

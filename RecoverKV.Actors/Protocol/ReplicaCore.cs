@@ -85,6 +85,9 @@ public sealed partial class ReplicaCore
     /// checkpoint.</summary>
     internal void ResumeTransfer(TakenState taken) => _parts.Transfer.Resume(taken);
 
+    /// <inheritdoc cref="StateTransfer.Installed"/>
+    internal void StateInstalled() => _parts.Transfer.Installed();
+
     /// <summary>R11: after <see cref="Replay"/>, in place of <see cref="Start"/>. Applies all contiguous entries that
     /// are part of a view's log, as an election does with its donor's, because they may have been
     /// acknowledged.</summary>
@@ -158,6 +161,7 @@ public sealed partial class ReplicaCore
         _parts.Reads.Tick();
         _parts.Watches.Tick();
         _parts.Transfer.Tick();
+        _parts.Source.Receivers.Tick();
         _parts.Gaps.Continue();
         Settle();
     }
@@ -218,6 +222,7 @@ public sealed partial class ReplicaCore
     internal void Disconnected(TimeSpan now, NodeId node)
     {
         if (!Begin(now) || _parts.Service is not { Mismatch: null, DataLoss: null }) return;
+        _parts.Source.Receivers.Disconnected(node);
         _parts.Election.Disconnected(node);
         Settle();
     }
@@ -339,6 +344,12 @@ public sealed partial class ReplicaCore
     /// <param name="facts">Those events that the journal still has, in order.</param>
     public void JournalRead(Effect.ServeFromJournal asked, IReadOnlyList<Fact> facts) =>
         _parts.Source.JournalRead(asked, facts);
+
+    /// <inheritdoc cref="RepairSource.StateRead"/>
+    internal void StateRead(TimeSpan now, Effect.ServeState asked, IReadOnlyList<StateChunk> parts)
+    {
+        if (Begin(now)) _parts.Source.StateRead(asked, parts);
+    }
 
     /// <summary>R10: the host has written a part of a peer's checkpoint, or has failed to write or verify it.</summary>
     internal void StateTaken(TimeSpan now, bool isWritten)

@@ -2,6 +2,7 @@ using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Protocol.Pace;
 using RecoverKV.Actors.Protocol.Reads;
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.Protocol.Replication;
 using RecoverKV.Actors.State;
 
@@ -55,7 +56,8 @@ internal sealed class ReplicaParts : IReplicaControl
         var fetches = new FetchTracker(context.Options);
         Acknowledger = new Acknowledger(context, Journal, Log, Leadership, Forwarding);
         Synchronization = new Synchronization(context, Journal, Log);
-        Source = new RepairSource(context, Log, Checkpoints, Quota);
+        var receivers = new Receivers(context, Log, Checkpoints, Quota);
+        Source = new RepairSource(context, Log, Checkpoints, receivers, fetches);
         Transfer = new StateTransfer(context, Service, this, Journal, Log, Isolation, fetches);
         Gaps = new GapRepair(context, Journal, Log, Synchronization, Isolation, fetches, Transfer, Acknowledger);
         Recovery = new DataLossRecovery(context, Service, this, Log, Reads, Watches, Synchronization, Gaps);
@@ -71,7 +73,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
-            Acknowledger, Gaps, Recovery, Election, Rest, Notes);
+            Acknowledger, Gaps, Recovery, Election, Rest, Notes, receivers);
     }
 
     public ServiceState Service { get; } = new();

@@ -73,6 +73,9 @@ internal sealed class CheckpointPolicy(CheckpointSettings settings)
         (double)(writes - Math.Max(settings.Writes - SavedKeys, settings.Writes / MinWritesDivisor)) / settings.Writes,
         (double)(bytes - settings.Bytes) / settings.Bytes);
 
+    /// <summary>By how much the journal may grow after a checkpoint of this size that is being read.</summary>
+    public long JournalLimit(long size) => TransferFactor * settings.Bytes + 2 * size;
+
     /// <summary>Whether a checkpoint should begin.</summary>
     /// <param name="writes">The writes since the last checkpoint, or the compacted changes if there are more.</param>
     /// <param name="bytes">The size of those writes.</param>
@@ -84,7 +87,7 @@ internal sealed class CheckpointPolicy(CheckpointSettings settings)
     public bool IsDue(long writes, long bytes, long keys, long? transferSize, bool isFull)
     {
         // A checkpoint that a peer is reading is kept, until the journal after it grows too large.
-        if (transferSize is { } size) return bytes >= TransferFactor * settings.Bytes + 2 * size;
+        if (transferSize is { } size) return bytes >= JournalLimit(size);
         if (isFull) return writes > 0;
         // Nothing is due before the rates are known, so that a node that has just started comes into service first.
         return IsKnown && (OverdueShare(writes, bytes) >= 0

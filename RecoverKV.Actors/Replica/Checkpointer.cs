@@ -103,6 +103,7 @@ internal sealed class Checkpointer(
     public void Tick(TimeSpan now)
     {
         _policy.Measure(now, core.Applied);
+        core.RepairSource.Receivers.Sizes = (Bytes, _policy.JournalLimit(_fileBytes), _fileBytes);
         _shrink.IsEager = core.IsLimitedByShare && core.IsDiskFull && !_hasKeptEntries;
         if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointBusy(now))
         {
@@ -148,8 +149,12 @@ internal sealed class Checkpointer(
     // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
     private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull)
+        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull) && !AwaitsReceiver(now)
         || core.IsDiskFull && _hasKeptEntries && !IsBeingRead(now);
+
+    // Slowed writers let a peer finish within twice the limit. A sequencer of 0.5.0 does not slow them.
+    private bool AwaitsReceiver(TimeSpan now) =>
+        Bytes / 2 < _policy.JournalLimit(_fileBytes) && core.RepairSource.Receivers.AnyAdvances(now);
 
     private bool IsBeingRead(TimeSpan now) => IsHeldForArchive || core.RepairSource.IsCheckpointInUse(now);
 

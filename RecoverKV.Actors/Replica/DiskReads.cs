@@ -3,6 +3,7 @@ using Akka.Event;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 
@@ -17,12 +18,10 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="folder">Its folder.</param>
 /// <param name="self">Its actor.</param>
 /// <param name="gateway">In whose name clients are answered.</param>
-/// <param name="tell">Sends to a peer.</param>
 /// <param name="load">Whether clients would wait for large parts.</param>
 /// <param name="log">Where failures are told of.</param>
 internal sealed class DiskReads(
-    ReplicaCore core, DataFolder folder, IActorRef self, IActorRef gateway, Action<NodeId, PeerMessage> tell,
-    ClientLoad load, ILoggingAdapter log)
+    ReplicaCore core, DataFolder folder, IActorRef self, IActorRef gateway, ClientLoad load, ILoggingAdapter log)
 {
     // Gaps of peers that are read from the journal at once; as many as eight peers ask for by default.
     private const int MaxForPeers = 32;
@@ -33,8 +32,10 @@ internal sealed class DiskReads(
     // A thousand small records: while a part is encoded, this node does nothing else, and writes wait for it.
     private int PartBytes => Math.Min(core.Options.FetchBytes, 128 * 1024);
 
-    // Each part costs a request, a thread and two transactions. A link must carry one within a fetch timeout.
-    private int LargePartBytes => core.Options.FetchBytes;
+    // Each part costs the peer a transaction. A link must carry one within a fetch timeout.
+    private int PeerPartBytes => load.IsPresent && !core.RepairSource.Receivers.AreUrgent
+        ? Math.Min(core.Options.FetchBytes, 256 * 1024)
+        : core.Options.FetchBytes;
 
     private readonly JournalReader _journal = new(folder);
     private int _forPeers;
@@ -48,7 +49,7 @@ internal sealed class DiskReads(
 
     private sealed record JournalRead(Effect.ServeFromJournal Effect, IReadOnlyList<Fact> Facts) : Result;
 
-    private sealed record StateRead(Effect.ServeState Effect, StatePage Page) : Result;
+    private sealed record StateRead(Effect.ServeState Effect, List<StateChunk> Parts) : Result;
 
     private sealed record Failed(Exception Cause, bool IsOfCheckpoint) : Result;
 
@@ -64,15 +65,15 @@ internal sealed class DiskReads(
             self, success: facts => new JournalRead(serve, facts), failure: e => new Failed(e, false));
     }
 
-    /// <summary>R10: reads a part of the state for a peer, likewise.</summary>
+    /// <summary>R10: reads parts of the state for a peer, likewise.</summary>
     public void Serve(Effect.ServeState serve)
     {
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
-        var (store, request, bytes) = (folder.Store, serve.Request, load.IsPresent ? PartBytes : LargePartBytes);
-        OwnThread.Run(() => CheckpointReader.Part(store, request.At, request.After, bytes, request.TakesRows)).PipeTo(
-            self, success: part => new StateRead(serve, new StatePage(request.Epoch, request.Id, part?.Chunk)),
-            failure: e => new Failed(e, true));
+        var (store, request, bytes) = (folder.Store, serve.Request, PeerPartBytes);
+        OwnThread.Run(() => CheckpointReader.Parts(store, request.At, request.After, bytes, request.TakesRows)
+                .Take(1 + request.More).Select(part => part.Chunk).ToList())
+            .PipeTo(self, success: parts => new StateRead(serve, parts), failure: e => new Failed(e, true));
     }
 
     /// <summary>R10: reads a part of the checkpoint for a backup. Where too many read already, or none may, the client
@@ -126,8 +127,7 @@ internal sealed class DiskReads(
                 core.JournalRead(read.Effect, read.Facts);
                 break;
             case StateRead read:
-                if (read.Page.Chunk is { Next: null }) core.RepairSource.TransferEnded(read.Effect.To);
-                tell(read.Effect.To, read.Page);
+                core.StateRead(now, read.Effect, read.Parts);
                 break;
             case Failed failed:
                 log.Write(LogEvents.DiskReadFailed, failed.Cause, "Cannot read the requested data from disk");

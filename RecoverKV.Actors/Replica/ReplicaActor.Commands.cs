@@ -64,6 +64,7 @@ internal sealed partial class ReplicaActor
                     $"Cannot install the state received from a peer (will retry): {why.OneLine()}");
                 break;
             case CheckpointWriter.Installed:
+                _folder.HasPeerState = true;
                 _gateway.Tell(new GatewayActor.PlannedRestart(Context.Parent));
                 break;
             default:

@@ -187,7 +187,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         var quota = _settings.Quota;
         var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { Shared = _host.Space.Volume };
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, _host.Runtime, Self, _log);
-        _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
+        _reads = new DiskReads(_core, _folder, Self, _gateway, _load, _log);
         _receiver = new StateReceiver(_core, _storeWriter, _load);
         _ticks = new ReplicaTicks(_core, Timers, _host.Runtime.Tick, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
@@ -198,6 +198,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         // R10: an earlier run may have copied a part of a peer's state.
         if (restored?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
         else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
+        if (_folder.HasPeerState) _core.StateInstalled();
+        _folder.HasPeerState = false;
         _core.Start(Now, lostTail, _folder.SilentSince);
         if (_folder.HealFrom is { } peers)
         {

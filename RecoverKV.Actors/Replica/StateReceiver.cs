@@ -29,7 +29,8 @@ internal sealed class StateReceiver(ReplicaCore core, IActorRef writer, ClientLo
     public void Take(Effect.TakeState take)
     {
         _grantedAt = core.Applied;
-        writer.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk, !load.IsPresent, Memory));
+        var hurries = take.IsUrgent || !load.IsPresent;
+        writer.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk, hurries, Memory));
     }
 
     /// <summary>Takes the memory back if the replica's own state grows, because it got the entries after all.</summary>

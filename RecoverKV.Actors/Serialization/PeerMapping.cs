@@ -51,6 +51,7 @@ internal static class PeerMapping
             MarkSlice = (long)m.Mark.Slice,
             Version = m.Version,
             LeadCost = m.LeadCost.Ticks,
+            WriteRate = m.WriteRate,
             UsesShortLease = m.UsesShortLease,
             MayRest = m.MayRest,
         },
@@ -108,12 +109,15 @@ internal static class PeerMapping
             At = m.At.Value,
             After = m.After is { } after ? StateCodec.ToProto(after) : null,
             TakesRows = m.TakesRows,
+            More = m.More,
         },
         StatePage m => new Peer.StatePage
         {
             Epoch = m.Epoch.Value,
             Id = m.Id,
             Chunk = m.Chunk is { } chunk ? StateCodec.ToProto(chunk) : null,
+            NextId = m.NextId,
+            IsUrgent = m.IsUrgent,
         },
         Hello m => new Peer.Hello
         {
@@ -147,6 +151,7 @@ internal static class PeerMapping
             new DataMark(new Uid(m.MarkAt), (ulong)m.MarkDigest, m.MarkRound, (ulong)m.MarkSlice), m.Version)
         {
             LeadCost = new TimeSpan(m.LeadCost),
+            WriteRate = m.WriteRate,
             UsesShortLease = m.UsesShortLease,
             MayRest = m.MayRest,
         },
@@ -175,9 +180,14 @@ internal static class PeerMapping
             new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null)
         {
             TakesRows = m.TakesRows,
+            More = m.More,
         },
         "s" when Peer.StatePage.Parser.Parse(StateCodec.Bounded(body, Peer.StatePage.ChunkFieldNumber)) is var m =>
-            new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
+            new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null)
+            {
+                NextId = m.NextId,
+                IsUrgent = m.IsUrgent,
+            },
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
         "c" => FromProto(Peer.Control.Parser.Parse(body)),

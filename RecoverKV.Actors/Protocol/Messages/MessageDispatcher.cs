@@ -105,6 +105,9 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case FetchState m: parts.Source.OnFetchState(from, m); return;
             case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
+            case StatePage { Id: StateTransfer.EndId }:
+                parts.Transfer.OnEndQuery(from.Node, parts.Follower.HasBeenLed);
+                return;
             case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
             case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;
         }

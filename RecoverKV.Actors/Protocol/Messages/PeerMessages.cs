@@ -174,6 +174,10 @@ public sealed record HeartbeatAck(
     /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
     internal TimeSpan LeadCost { get; init; }
 
+    /// <summary>R10: how many bytes per second clients may write while a peer copies the sender's state; 0 for any
+    /// number.</summary>
+    internal long WriteRate { get; init; }
+
     /// <summary>R5: false if the sender takes read leases from echoes, as a node of 0.5.0 may.</summary>
     internal bool UsesShortLease { get; init; }
 
@@ -253,7 +257,10 @@ public sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(E
 /// <param name="Epoch">The epoch of the request.</param>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Batches">Consecutive entries, one batch for each run of one epoch.</param>
-public sealed record Entries(Epoch Epoch, long Id, Batch[] Batches) : PeerMessage(Epoch);
+public sealed record Entries(Epoch Epoch, long Id, Batch[] Batches) : PeerMessage(Epoch)
+{
+    internal long CountBytes() => Batches.Sum(batch => batch.Requests.Sum(request => (long)request.Encoded.Length));
+}
 
 // ---- R10: the state, for who lacks entries that no log has any more, with schema codecs
 
@@ -273,10 +280,21 @@ internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? Aft
 {
     /// <summary>Whether the receiver knows <see cref="StatePart.Rows"/>, which 0.4.0 does not.</summary>
     public bool TakesRows { get; init; }
+
+    /// <summary>How many further parts may follow without a request. A node of 0.5.0 sends none.</summary>
+    public int More { get; init; }
 }
 
 /// <summary>R10: a part of a checkpoint.</summary>
 /// <param name="Epoch">The epoch of the request.</param>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Chunk">The part; null if the checkpoint is of another uid by now.</param>
-internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : PeerMessage(Epoch);
+internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : PeerMessage(Epoch)
+{
+    /// <summary>The id of the next part if it follows without a request, otherwise 0. It is negative, so that it is no
+    /// request's. Two responses to one request may be cut differently, and their ids keep them apart.</summary>
+    public long NextId { get; init; }
+
+    /// <summary>Whether the sender's journal is nearing its limit, so that the receiver should not throttle.</summary>
+    public bool IsUrgent { get; init; }
+}

@@ -28,6 +28,10 @@ internal sealed class FetchTracker(ProtocolOptions options)
     // How many fetches may be under way: over a thin link, where they come too late, one at a time.
     private int _atOnce = options.FetchesInFlight;
 
+    // How many uids a fetch asks for: about eight responses' worth at most. The next fetch in flight begins after them,
+    // and its entries stay in memory until the gap is closed.
+    private long _span = options.FetchEntries;
+
     // Where answers come sooner than this, one at a time: more would only delay new writes. A long link is filled all
     // the same.
     private TimeSpan Soon => options.FetchTimeout / 40;
@@ -77,7 +81,7 @@ internal sealed class FetchTracker(ProtocolOptions options)
             foreach (var (first, last) in asked.Missing(gap))
             {
                 var (peer, id) = (Pick(now, peers, held.Contiguous), NextId());
-                var range = new UidRange(first, Uid.Min(last, first + (options.FetchEntries - 1)));
+                var range = new UidRange(first, Uid.Min(last, first + (_span - 1)));
                 _underWay.Add(id, (peer, range, now));
                 return (peer, id, range);
             }
@@ -103,6 +107,12 @@ internal sealed class FetchTracker(ProtocolOptions options)
     {
         if (End(peer, answer.Id) is not { } range) return answer.Batches.Length == 0 ? null : Late(peer, answer.Id);
         if (_atOnce < options.FetchesInFlight) _atOnce++;
+        if (answer.CountBytes() is > 0 and var bytes)
+        {
+            var count = answer.Batches.Sum(batch => (long)batch.Requests.Count);
+            _span = Math.Min(8 * count * Math.Max(options.FetchBytes, bytes) / bytes, options.FetchEntries);
+        }
+
         return range;
     }
 

@@ -13,6 +13,10 @@ internal sealed class StateTransfer(
     ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
     Isolation isolation, FetchTracker fetches)
 {
+    /// <summary>A <see cref="StatePage"/> with this id asks whether a transfer has ended, and a
+    /// <see cref="FetchState"/> replies that it has. A node of 0.5.0 ignores the question.</summary>
+    public const long EndId = 0;
+
     /// <summary>After this many fetch timeouts without a part, the sender counts as gone. It may restart
     /// meanwhile.</summary>
     public const int PartTimeouts = 30;
@@ -33,6 +37,9 @@ internal sealed class StateTransfer(
     private TakenState? _partial;
     private NodeId? _partialFrom;
 
+    // The uid of a copy that was installed or has failed, until this replica has caught up.
+    private Uid? _previous;
+
     private TimeSpan _notBefore = Times.Never;
     private int _pauseTimeouts = PartTimeouts;
 
@@ -47,6 +54,9 @@ internal sealed class StateTransfer(
 
     /// <summary>An earlier process left an incomplete copy.</summary>
     public void Resume(TakenState partial) => _partial = partial;
+
+    /// <summary>The replica starts from a copy that it has just installed.</summary>
+    public void Installed() => _previous = log.Base.Applied;
 
     /// <summary>The progress or the failure of a transfer, for the status; null if there is neither.</summary>
     public string? Describe(TimeSpan now) =>
@@ -72,11 +82,17 @@ internal sealed class StateTransfer(
         return true;
     }
 
-    /// <summary>A part has arrived. One part is written while the next is in flight.</summary>
+    /// <summary>A part has arrived. One part is written while the next ones are in flight.</summary>
     public void OnStatePage(NodeId from, StatePage message)
     {
-        if (_transfer is not { IsGivenUp: false, Id: > 0 } transfer) return;
-        if (message.Id != transfer.Id || from != transfer.Donor) return;
+        if (_transfer is not { IsGivenUp: false, Id: not 0 } transfer || from != transfer.Donor) return;
+        if (message.Id != transfer.Id && !(message.Id < 0 && context.HasBug(InjectedBugs.PartsInAnyOrder)))
+        {
+            if (message.Id < 0 && transfer.Early.Count < 2 * context.Options.FetchesInFlight)
+                transfer.Early[message.Id] = message;
+            return;
+        }
+
         isolation.Reached();
         (transfer.Id, transfer.SilentSince) = (0, context.Now);
         if (message.Chunk is not { } chunk)
@@ -85,9 +101,27 @@ internal sealed class StateTransfer(
                 LogEvents.StateTransferAbandoned,
                 $"{context.Self}: {from} no longer has the checkpoint at uid {transfer.At}");
             Abandon();
+            return;
         }
-        else if (transfer.Writing is null) Write(transfer, chunk);
-        else transfer.Ahead = chunk;
+
+        transfer.Ahead.Enqueue(chunk);
+        (transfer.Received, transfer.IsUrgent) = (chunk.Next, message.IsUrgent);
+        if (message.NextId < 0 && chunk.Next is not null) Expect(transfer, message.NextId, chunk.Next);
+        else if (transfer.Wait <= context.FetchTimeout)
+            transfer.Window = Math.Min(transfer.Window + 1, context.Options.FetchesInFlight);
+        Advance(transfer);
+        if (transfer.Early.Remove(transfer.Id, out var next)) OnStatePage(from, next);
+    }
+
+    /// <summary>A peer asks whether it may stop keeping its checkpoint and its journal for this replica.</summary>
+    /// <param name="from">The peer.</param>
+    /// <param name="knowsCommitted">Whether a sequencer has reported its commit point since the start.</param>
+    public void OnEndQuery(NodeId from, bool knowsCommitted)
+    {
+        var hasCaughtUp = knowsCommitted && log.IsViewCurrent && !log.HasGap;
+        if (hasCaughtUp) _previous = null;
+        if (_transfer is { } transfer ? transfer.Donor != from : hasCaughtUp || context.Now < _notBefore)
+            context.Send(from, new FetchState(log.Promised.Epoch, EndId, Uid.Zero, null));
     }
 
     /// <summary>The host has written a part, or has failed to write or verify it.</summary>
@@ -98,7 +132,7 @@ internal sealed class StateTransfer(
         if (transfer.IsGivenUp) _transfer = null;
         if (!isWritten)
         {
-            (_transfer, _partial) = (null, null);
+            (_transfer, _partial, _previous) = (null, null, transfer.At);
             _notBefore = context.Now + _pauseTimeouts * context.Options.FetchTimeout;
             _pauseTimeouts = Math.Min(2 * _pauseTimeouts, MaxPauseTimeouts);
             return;
@@ -116,14 +150,13 @@ internal sealed class StateTransfer(
         transfer.After = chunk.Next;
         _partial = new TakenState(transfer.At, chunk.Next, transfer.Keys, transfer.Bytes);
         _partialFrom = transfer.Donor;
-        if (transfer.IsGivenUp || transfer.Ahead is not { } ahead) return;
-        transfer.Ahead = null;
-        Write(transfer, ahead);
+        if (!transfer.IsGivenUp) Advance(transfer);
     }
 
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
+        if (_previous is not null && log.IsInSync) _previous = null;
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
         var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.FetchTimeout;
@@ -137,7 +170,7 @@ internal sealed class StateTransfer(
         }
         else if (context.Now - transfer.SentAt > transfer.Wait)
         {
-            transfer.Wait *= 2;
+            (transfer.Wait, transfer.Window) = (2 * transfer.Wait, 1);
             SendRequest(transfer);
         }
     }
@@ -147,7 +180,7 @@ internal sealed class StateTransfer(
     public void YieldTo(NodeId donor)
     {
         _notBefore = Times.Min(_notBefore, context.Now + context.Options.FetchTimeout);
-        if (_transfer is { Id: > 0 } transfer && transfer.Donor != donor
+        if (_transfer is { Id: not 0 } transfer && transfer.Donor != donor
             && context.Now - transfer.SilentSince > ElectionTimeouts * context.FetchTimeout)
             Abandon();
     }
@@ -185,35 +218,55 @@ internal sealed class StateTransfer(
             Keys = resumed?.Keys ?? 0,
             Bytes = resumed?.Bytes ?? 0,
             Before = resumed,
+            Window = context.Options.FetchesInFlight,
         };
         context.Log(
             LogEvents.StateTransferStarted,
             $"{context.Self} needs uid {log.Entries.Held.Contiguous.Next}, which its peers have truncated from their "
             + $"journals, and copies the state at uid {at} from {sender} "
             + $"instead{(resumed is null ? "" : ", resuming an earlier transfer")}");
+        if (resumed is null && (_partial?.At ?? _previous) is { } lost)
+        {
+            var why = _partial is not null ? "no peer can continue its copy of"
+                : log.Contiguous < lost ? "it could not store"
+                : "no peer has the entries after";
+            context.Log(
+                LogEvents.StateTransferRestarted,
+                $"{context.Self} restarts its state transfer from nothing, because {why} the state at uid {lost}");
+        }
+
         RequestAfter(_transfer, _transfer.After);
     }
 
     // A request is repeated under the same id, so a response that takes longer than expected still counts.
     private void RequestAfter(Transfer transfer, StateCursor? after)
     {
-        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (fetches.NextId(), after, context.FetchTimeout);
+        transfer.Early.Clear();
+        Expect(transfer, fetches.NextId(), after);
         SendRequest(transfer);
     }
+
+    private void Expect(Transfer transfer, long id, StateCursor? after) =>
+        (transfer.Id, transfer.AskedAfter, transfer.Wait, transfer.SentAt) =
+            (id, after, context.FetchTimeout, context.Now);
 
     private void SendRequest(Transfer transfer)
     {
         transfer.SentAt = context.Now;
-        context.Send(
-            transfer.Donor,
-            new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter) { TakesRows = true });
+        var request = new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter);
+        context.Send(transfer.Donor, request with { TakesRows = true, More = transfer.Window - 1 });
     }
 
-    private void Write(Transfer transfer, StateChunk chunk)
+    private void Advance(Transfer transfer)
     {
-        (transfer.Writing, transfer.Totals) = (chunk, chunk.Totals);
-        context.Emit(new Effect.TakeState(transfer.At, transfer.After is null, chunk));
-        if (chunk.Next is not null) RequestAfter(transfer, chunk.Next);
+        if (transfer.Writing is null && transfer.Ahead.TryDequeue(out var chunk))
+        {
+            (transfer.Writing, transfer.Totals) = (chunk, chunk.Totals);
+            context.Emit(new Effect.TakeState(transfer.At, transfer.After is null, chunk, transfer.IsUrgent));
+        }
+
+        if (transfer is { Id: 0, Received: { } after } && transfer.Ahead.Count < context.Options.FetchesInFlight)
+            RequestAfter(transfer, after);
     }
 
     private void Finish(Transfer transfer)

@@ -30,8 +30,20 @@ internal sealed class Transfer
     /// <summary>The part that is being written.</summary>
     public StateChunk? Writing { get; set; }
 
-    /// <summary>The next one, if it has come meanwhile.</summary>
-    public StateChunk? Ahead { get; set; }
+    /// <summary>The parts that wait for the disk, in order.</summary>
+    public Queue<StateChunk> Ahead { get; } = new();
+
+    /// <summary>The parts that have overtaken the one before them, by their ids.</summary>
+    public Dictionary<long, StatePage> Early { get; } = [];
+
+    /// <summary>Where the last part that has arrived ends; null if it ends the state.</summary>
+    public StateCursor? Received { get; set; }
+
+    /// <summary>How many parts a request asks for. It is one after a timeout, which a thin link causes.</summary>
+    public int Window { get; set; }
+
+    /// <inheritdoc cref="StatePage.IsUrgent"/>
+    public bool IsUrgent { get; set; }
 
     public bool IsComplete { get; set; }
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol.Reads;
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
@@ -9,7 +10,7 @@ internal sealed class Follower(
     ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
     Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest,
-    LeaseNotes notes)
+    LeaseNotes notes, Receivers receivers)
 {
     // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
@@ -96,6 +97,7 @@ internal sealed class Follower(
             log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion)
         {
             LeadCost = survey.LeadCost,
+            WriteRate = receivers.WriteRate,
             UsesShortLease = true,
             MayRest = rest.MayRest,
         };

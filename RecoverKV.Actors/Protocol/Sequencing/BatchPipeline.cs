@@ -1,3 +1,6 @@
+using RecoverKV.Actors.Protocol.Sequencing;
+using RecoverKV.Actors.State;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R3, R4: assigns uids to queued requests, broadcasts them in batches, keeps each batch for resending until
@@ -20,6 +23,7 @@ internal sealed class BatchPipeline(
     private const int WorthABatch = 64;
 
     private readonly ProtocolOptions _options = context.Options;
+    private readonly WriteBrake _brake = new(context);
 
     // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
     private readonly Queue<(Batch Batch, long Bytes, TimeSpan SentAt)> _inFlight = new();
@@ -42,7 +46,8 @@ internal sealed class BatchPipeline(
     {
         while (MaySend())
         {
-            var (requests, bytes) = queue.DequeueBatch();
+            var (requests, bytes) = queue.DequeueBatch(Math.Min(_options.BatchBytes, _brake.BatchBytes));
+            _brake.Sent(bytes);
             var batch = new Batch(view.Epoch, Last.Next, requests);
             var append = new Append(view.Epoch, batch, Committed);
             _inFlight.Enqueue((batch, bytes, context.Now));
@@ -60,12 +65,21 @@ internal sealed class BatchPipeline(
         }
     }
 
+    /// <summary>R10: adjusts the brake, and sends what it has held back long enough.</summary>
+    public void Pace(TimeSpan silenceLimit)
+    {
+        var wasOn = _brake.IsOn;
+        _brake.Adjust(followers, silenceLimit);
+        if (wasOn) Send();
+    }
+
     // Each batch costs every replica an fsync and its messages, so batches grow with the load, and nothing waits
     // without load. Beside others in flight, a batch needs at least half as many requests as they have. While commits
     // are quick, a small one waits for the next commit.
     private bool MaySend()
     {
         if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
+        if (_brake.Holds && first.Session != OwnRequests.Session) return false;
         if (_inFlight.Count == 0) return true;
         var bytes = Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, _options.BatchBytes));
         if (BytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;

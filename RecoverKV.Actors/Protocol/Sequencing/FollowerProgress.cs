@@ -61,6 +61,9 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <inheritdoc cref="HeartbeatAck.LeadCost"/>
     public TimeSpan LeadCost { get; private set; }
 
+    /// <inheritdoc cref="HeartbeatAck.WriteRate"/>
+    public long WriteRate { get; private set; }
+
     /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
     public (long Run, TimeSpan Clock) Echo { get; private set; }
 
@@ -122,6 +125,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
             (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
 
+        WriteRate = ack.WriteRate;
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
         (UsesShortLease, MayRest) = (UsesShortLease && ack.UsesShortLease, ack.MayRest);

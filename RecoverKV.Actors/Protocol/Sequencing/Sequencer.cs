@@ -187,6 +187,7 @@ internal sealed class Sequencer
             _heartbeats.Send(view, IsQuiet);
         RefuseIfBlocked(view);
         view.Batches.Resend();
+        view.Batches.Pace(view.SilenceLimit);
         if (_policy.Excluded(view, _replica) is var excluded && !excluded.AsSpan().SequenceEqual(view.Excluded))
         {
             view.Excluded = excluded;

@@ -90,12 +90,12 @@ internal sealed class WriteQueue(ProtocolContext context)
     }
 
     /// <summary>Removes the requests of one batch from the queue: at least one, whatever its size.</summary>
-    public (List<WriteRequest> Requests, long Bytes) DequeueBatch()
+    public (List<WriteRequest> Requests, long Bytes) DequeueBatch(long maxBytes)
     {
         var requests = new List<WriteRequest>(Math.Min(Count, _options.BatchRequests));
         long bytes = 0;
         while (requests.Count < _options.BatchRequests && First.TryPeek(out var next)
-            && (requests.Count == 0 || bytes + next.Encoded.Length <= _options.BatchBytes))
+            && (requests.Count == 0 || bytes + next.Encoded.Length <= maxBytes))
         {
             requests.Add(First.Dequeue());
             CountQueued(next, -1);

@@ -26,7 +26,12 @@ internal enum StateKind
 /// <param name="Key">The last key, if that record is a key.</param>
 /// <param name="Number">The id or number of the last record, for the other kinds.</param>
 /// <param name="Answers">The responses transferred for the last session; the next part may begin with more.</param>
-internal sealed record StateCursor(StateKind Kind, ReadOnlyMemory<byte> Key, long Number = 0, int Answers = 0);
+internal sealed record StateCursor(StateKind Kind, ReadOnlyMemory<byte> Key, long Number = 0, int Answers = 0)
+{
+    /// <summary>Whether both are the same position.</summary>
+    public bool IsAt(StateCursor? other) =>
+        other is not null && this with { Key = other.Key } == other && Key.Span.SequenceEqual(other.Key.Span);
+}
 
 /// <summary>R10: the progress of a partly received state.</summary>
 /// <param name="At">Its uid.</param>

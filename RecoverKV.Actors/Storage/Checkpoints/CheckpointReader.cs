@@ -102,16 +102,25 @@ internal static class CheckpointReader
     /// <exception cref="FormatException">The data is damaged.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static (Uid At, StateChunk Chunk)? Part(
-        string path, Uid? at, StateCursor? after, long maxBytes, bool inRows = false)
+        string path, Uid? at, StateCursor? after, long maxBytes, bool inRows = false) =>
+        Parts(path, at, after, maxBytes, inRows).FirstOrDefault() is { Chunk: not null } part ? part : null;
+
+    /// <summary>As <see cref="Part"/>, with the parts that follow. The file is open during the enumeration.</summary>
+    public static IEnumerable<(Uid At, StateChunk Chunk)> Parts(
+        string path, Uid? at, StateCursor? after, long maxBytes, bool inRows)
     {
         using var connection = OpenForReading(path);
         using var transaction = connection.BeginTransaction(deferred: true);
-        if (CheckpointHead.Read(connection) is not { } head || at is not null && head.Base.Applied != at) return null;
-        var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
+        if (CheckpointHead.Read(connection) is not { } head || at is not null && head.Base.Applied != at) yield break;
         inRows &= maxBytes >= 2 * CheckpointFile.PageBytes
             && CheckpointFile.FormatOf(connection) >= CheckpointFile.FirstWithBlocks;
-        var isLast = Fill(connection, part, after is not null, inRows, ref cursor, maxBytes);
-        return (head.Base.Applied, new StateChunk(part, isLast ? null : cursor, head.Totals));
+        do
+        {
+            var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
+            after = Fill(connection, part, after is not null, inRows, ref cursor, maxBytes) ? null : cursor;
+            yield return (head.Base.Applied, new StateChunk(part, after, head.Totals));
+        }
+        while (after is not null);
     }
 
     // Adds records, one kind after another, until the part is full. Returns whether all of them fit. An oversized

@@ -79,7 +79,7 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     /// <summary>
     /// Write a part of a peer's state to the incoming file. After the last part, verify the totals that the peer
-    /// announced. <c>Hurries</c> turns throttling off, and is set when there is no client load. The state is also
+    /// announced. Unless <c>Hurries</c> is set, it waits until the disk has taken the part. The state is also
     /// loaded, as long as it takes fewer bytes than <c>Memory</c>.
     /// </summary>
     public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk, bool Hurries = false, long Memory = 0);
@@ -152,14 +152,7 @@ internal sealed class CheckpointWriter : ReceiveActor
             if (isDone) Context.Parent.Tell(new Done(finish.Head, bytes));
         });
         Receive<Take>(take =>
-        {
-            var begun = Stopwatch.GetTimestamp();
-            var taken = new Taken(Attempt(() => Keep(take), DropIncoming), _incoming?.Bytes ?? 0);
-            // Leave the disk to other nodes on this machine. The pause is only as long as the work, because this node
-            // is out of service until the transfer is complete.
-            if (take.Chunk.Next is not null && !take.Hurries) PacedSync.Throttle(Stopwatch.GetElapsedTime(begun));
-            Context.Parent.Tell(taken);
-        });
+            Context.Parent.Tell(new Taken(Attempt(() => Keep(take), DropIncoming), _incoming?.Bytes ?? 0)));
         Receive<Unload>(_ => _incoming?.Unload());
         Receive<Drop>(_ => Quietly(DropIncoming));
         Receive<Install>(install =>

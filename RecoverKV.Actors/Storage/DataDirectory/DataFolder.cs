@@ -91,6 +91,9 @@ public sealed class DataFolder : IDisposable
     /// </summary>
     internal TimeSpan SilentSince { get; set; }
 
+    /// <summary>R10: whether the replica is restarting from a state that it has just received.</summary>
+    internal bool HasPeerState { get; set; }
+
     /// <summary>R11: whether this replica replaces one that lost its data, so a cluster already existed.</summary>
     public bool IsSuccessor => RetiredDirectories().Any() || DamagedDirectories().Length > 0;
 

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
 using static RecoverKV.Specs.Protocol.Roles;
 
@@ -13,18 +14,19 @@ public sealed class TransfersSpec
 
     /// <summary>n3 lacks 3..9, and n1 says that these are in its checkpoint of uid 7 only. It is a new incarnation,
     /// because a member that hears no heartbeats would also canvass.</summary>
-    private static CoreKit Begun()
+    private static CoreKit Begun(int inFlight = 4, InjectedBugs bug = InjectedBugs.None)
     {
-        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), incarnation: 1);
+        var kit = CoreKit.Start(
+            3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), o => o with { FetchesInFlight = inFlight }, 1, bug);
         kit.Receive(1, new Commit(E(1), U(9))).Exactly(To(1, new Fetch(E(1), 1, Range(3, 9))));
         // Not before the other one has said so, too.
         kit.Receive(1, new Compacted(E(1), 1, U(7))).Exactly(To(2, new Fetch(E(1), 2, Range(3, 9))));
-        kit.Receive(2, new Compacted(E(1), 2, U(6))).Exactly(Asks(1, 3, null));
+        kit.Receive(2, new Compacted(E(1), 2, U(6))).Exactly(Asks(1, 3, null, more: inFlight - 1));
         return kit;
     }
 
-    private static Effect Asks(int node, long id, StateCursor? after, long at = 7) =>
-        To(node, new FetchState(E(1), id, U(at), after) { TakesRows = true });
+    private static Effect Asks(int node, long id, StateCursor? after, long at = 7, int more = 3) =>
+        To(node, new FetchState(E(1), id, U(at), after) { TakesRows = true, More = more });
 
     private static StateCursor At(string key) => new(StateKind.Keys, System.Text.Encoding.UTF8.GetBytes(key));
 
@@ -43,19 +45,19 @@ public sealed class TransfersSpec
     [Fact]
     public void R10_the_state_comes_part_by_part_each_asked_for_while_the_one_before_is_written()
     {
-        var kit = Begun();
+        var kit = Begun(inFlight: 1);
         kit.Receive(1, Page(3, At("b"))).Exactly(
-            new Effect.TakeState(U(7), true, Chunk(At("b"))), Asks(1, 4, At("b")));
+            new Effect.TakeState(U(7), true, Chunk(At("b"))), Asks(1, 4, At("b"), more: 0));
         // Neither a late copy, nor what nobody asked for.
         kit.Receive(1, Page(3, At("b"))).Nothing();
         kit.Receive(2, Page(4, At("c"))).Nothing();
         Take(kit).Nothing();
         kit.Receive(1, Page(4, At("c"))).Exactly(
-            new Effect.TakeState(U(7), false, Chunk(At("c"))), Asks(1, 5, At("c")));
+            new Effect.TakeState(U(7), false, Chunk(At("c"))), Asks(1, 5, At("c"), more: 0));
         // It waits for the one before, and nothing more is asked for meanwhile.
         kit.Receive(1, Page(5, At("d"))).Nothing();
         Assert.DoesNotContain(kit.Wait(40_000), Sends<FetchState>);
-        Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(At("d"))), Asks(1, 6, At("d")));
+        Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(At("d"))), Asks(1, 6, At("d"), more: 0));
         Assert.Contains(
             "receiving the state at uid 7 from n1: 0 of 3 keys, 0 %, 0.0 MB", kit.Trouble, StringComparison.Ordinal);
         kit.Receive(1, Page(6, null)).Nothing();
@@ -69,6 +71,67 @@ public sealed class TransfersSpec
         // From then on it says nothing before it has started anew.
         kit.Receive(1, Append(1, 10, 10, committed: 9)).Nothing();
         kit.Wait(3000).Nothing();
+    }
+
+    [Theory]
+    [ScriptOf(InjectedBugs.PartsInAnyOrder)]
+    internal void R10_parts_in_flight_are_written_in_order_and_not_mixed_with_another_response(InjectedBugs bug)
+    {
+        var kit = Begun(bug: bug);
+        StatePage[] pages =
+        [
+            Page(-2, At("c")), Page(3, At("a")) with { NextId = -1 }, Page(3, At("x")) with { NextId = -7 },
+            Page(-7, At("y")), Page(-1, At("b")) with { NextId = -2 },
+        ];
+        Effect[] effects = [.. pages.SelectMany(page => kit.Receive(1, page)), .. pages.SelectMany(_ => Take(kit))];
+
+        var written = effects.OfType<Effect.TakeState>().Select(take => (char)take.Chunk.Next!.Key.Span[0]);
+        bug.Causes("a garbled copy", string.Concat(written) != "abc");
+    }
+
+    [Fact]
+    public void R10_a_lost_part_is_asked_for_and_few_parts_wait_for_the_disk()
+    {
+        var kit = Begun(inFlight: 2);
+        kit.Receive(1, Page(3, At("a")) with { NextId = -1, IsUrgent = true })
+            .Exactly(new Effect.TakeState(U(7), true, Chunk(At("a")), IsUrgent: true));
+        kit.Wait(1010).Exactly(Asks(1, -1, At("a"), more: 0));
+        kit.Receive(1, Page(-1, At("b"))).Exactly(Asks(1, 4, At("b"), more: 0));
+        kit.Receive(1, Page(4, At("c"))).Nothing();
+        Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(At("b"))), Asks(1, 5, At("c"), more: 1));
+    }
+
+    [Fact]
+    public void R10_a_transfer_has_ended_for_an_earlier_sender_and_after_a_failure()
+    {
+        var (kit, query, ended) = (Begun(), new StatePage(E(1), 0, null), new FetchState(E(1), 0, Uid.Zero, null));
+        kit.Receive(1, query).Nothing();
+        kit.Receive(2, query).Exactly(To(2, ended));
+        kit.Receive(1, Page(3, At("a")));
+        Take(kit, isWritten: false);
+        kit.Receive(1, query).Exactly(To(1, ended));
+    }
+
+    [Fact]
+    public void R10_an_installed_state_still_needs_its_sender_and_another_transfer_is_a_warning()
+    {
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), before: core => core.StateInstalled());
+        kit.Receive(1, new StatePage(E(1), 0, null)).Nothing();
+        kit.Receive(1, Beat(1, kit.Now, 9));
+        kit.Receive(1, new StatePage(E(1), 0, null)).Nothing();
+        kit.Receive(1, new Compacted(E(1), 1, U(7)));
+
+        var warning = Assert.Single(kit.Receive(2, new Compacted(E(1), 2, U(7))).OfType<Effect.Warning>());
+        Assert.Contains("from nothing, because no peer has the entries after", warning.Text);
+    }
+
+    [Fact]
+    public void R6_fetches_of_large_entries_stay_close_together()
+    {
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), o => o with { FetchBytes = 1 });
+        kit.Receive(1, new Commit(E(1), U(9000)));
+        kit.Receive(1, new Entries(E(1), 1, [Batch(1, 3, 3)]));
+        Assert.Equal(Range(12, 19), kit.Wait(30).SentTo(1).OfType<Fetch>().Single().Range);
     }
 
     [Theory]
@@ -168,11 +231,11 @@ public sealed class TransfersSpec
     {
         var kit = Begun();
         kit.Wait(1000).Nothing();
-        kit.Wait(10).Exactly(Asks(1, 3, null));
+        kit.Wait(10).Exactly(Asks(1, 3, null, more: 0));
         kit.Wait(2000).Nothing();
-        kit.Wait(10).Exactly(Asks(1, 3, null));
+        kit.Wait(10).Exactly(Asks(1, 3, null, more: 0));
         kit.Receive(1, Page(3, At("a"))).Exactly(
-            new Effect.TakeState(U(7), true, Chunk(At("a"))), Asks(1, 4, At("a")));
+            new Effect.TakeState(U(7), true, Chunk(At("a"))), Asks(1, 4, At("a"), more: 0));
         Take(kit).Nothing();
 
         var more = kit.WaitFor(Sends<Fetch>, atMost: 40_000).OfType<Effect.Send>().Single(e => e.Message is Fetch);
@@ -226,7 +289,7 @@ public sealed class TransfersSpec
         kit.Receive(1, Page(3, At("b")));
         Take(kit).Nothing();
         kit.Receive(1, Page(4, At("c")));
-        kit.Receive(1, Page(5, At("d"))).Nothing();
+        kit.Receive(1, Page(5, At("d"))).Exactly(Asks(1, 6, At("d")));
         Assert.Empty(Take(kit, isWritten: false));
         Assert.Contains("could not be written to disk", kit.Trouble, StringComparison.Ordinal);
         // Meanwhile somebody may have the entries again.
@@ -266,7 +329,11 @@ public sealed class TransfersSpec
             3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), before: core => core.ResumeTransfer(within));
         kit.Receive(1, new Commit(E(1), U(9))).Exactly(To(1, new Fetch(E(1), 1, Range(3, 9))));
         kit.Receive(1, new Compacted(E(1), 1, U(8))).Exactly(To(2, new Fetch(E(1), 2, Range(3, 9))));
-        kit.Receive(2, new Compacted(E(1), 2, U(7))).Exactly(Asks(2, 3, null));
+        kit.Receive(2, new Compacted(E(1), 2, U(7))).Exactly(
+            new Effect.Warning(
+                $"{Member(3)} restarts its state transfer from nothing, because no peer can continue its copy of the "
+                + "state at uid 7"),
+            Asks(2, 3, null));
     }
 
     [Fact]

@@ -181,6 +181,7 @@ internal static class Generators
                 new HeartbeatAck(e, r, n, c, u, h, o.Item1, o.Item2, (Lack)l.Item1, l.Item2, l.Item3)
                 {
                     LeadCost = l.Item4,
+                    WriteRate = n,
                 }),
         [typeof(ReadIndexRequest)] =
             Gen.Select(AnEpoch, Number, Number, PeerMessage (e, r, n) => new ReadIndexRequest(e, r, n)),
@@ -208,10 +209,10 @@ internal static class Generators
         [typeof(Compacted)] = Gen.Select(AnEpoch, Number, AUid, PeerMessage (e, i, u) => new Compacted(e, i, u)),
         [typeof(FetchState)] = Gen.Select(
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
-            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c) { TakesRows = i % 2 == 0 }),
+            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c) { TakesRows = i % 2 == 0, More = (int)(i % 5) }),
         [typeof(StatePage)] = Gen.Select(
             AnEpoch, Number, Gen.OneOf(AChunk.Select(c => (StateChunk?)c), Gen.Const((StateChunk?)null)),
-            PeerMessage (e, i, c) => new StatePage(e, i, c)),
+            PeerMessage (e, i, c) => new StatePage(e, i, c) { NextId = -(i / 2), IsUrgent = i % 2 == 0 }),
     };
 
     /// <summary>Everything that a message says: records compare arrays by identity.</summary>

@@ -162,6 +162,7 @@ public class SchemaSpec
                     MarkSlice = (long)m.Mark.Slice,
                     Version = m.Version,
                     LeadCost = m.LeadCost.Ticks,
+                    WriteRate = m.WriteRate,
                 };
             case ReadIndexRequest m:
                 return new Peer.ReadIndexRequest { Header = from, Epoch = epoch, Run = m.Run, Number = m.Number };
@@ -230,6 +231,7 @@ public class SchemaSpec
                     At = m.At.Value,
                     After = m.After is { } after ? ToSchema(after) : null,
                     TakesRows = m.TakesRows,
+                    More = m.More,
                 };
             case StatePage m:
                 return new Peer.StatePage
@@ -237,7 +239,9 @@ public class SchemaSpec
                     Header = from,
                     Epoch = epoch,
                     Id = m.Id,
-                    Chunk = m.Chunk is { } chunk ? ToSchema(chunk) : null
+                    Chunk = m.Chunk is { } chunk ? ToSchema(chunk) : null,
+                    NextId = m.NextId,
+                    IsUrgent = m.IsUrgent,
                 };
             case Hello m:
                 var hello = new Peer.Hello { Header = from };

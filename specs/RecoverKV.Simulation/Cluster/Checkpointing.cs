@@ -19,6 +19,8 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
 
     private void Begin(ReplicaCore core)
     {
+        // A journal of a few entries is at its limit here, so that many transfers slow the writers.
+        core.RepairSource.Receivers.Sizes = (core.Applied - core.Checkpoints.SavedUid, 8, 0);
         // Seldom while a peer takes the one that there is; never once the faults have ended, as that must come to an
         // end.
         if (core.TakesState

@@ -476,12 +476,15 @@ internal sealed class SimulatedNode
 
     private void Serve(Effect.ServeState serve)
     {
-        var chunk = Disk.Saved.Base.Applied == serve.Request.At
-            ? Disk.Saved.After(serve.Request.After, _random.Between(1, 5))
-            : null;
-        var page = new StatePage(serve.Request.Epoch, serve.Request.Id, chunk);
-        _cluster.Trace.Add(_cluster.Scheduler.Now, "send", Id.Name, serve.To.Name, page);
-        _cluster.Deliver(this, Core!.HeaderTo(serve.To, page), page);
+        var (parts, after) = (new List<StateChunk>(), serve.Request.After);
+        while (Disk.Saved.Base.Applied == serve.Request.At && parts.Count <= serve.Request.More)
+        {
+            parts.Add(Disk.Saved.After(after, _random.Between(1, 5)));
+            after = parts[^1].Next;
+            if (after is null) break;
+        }
+
+        Input(core => core.StateRead(Clock, serve, parts));
     }
 
     private void Take(Effect.TakeState take)

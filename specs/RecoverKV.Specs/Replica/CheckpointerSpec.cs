@@ -75,6 +75,19 @@ public sealed class CheckpointerSpec : TestKit
         _writer.ExpectMsg<CheckpointWriter.Finish>();
     }
 
+    [Theory]
+    [InlineData(6, 0, false)]
+    [InlineData(6, 30_000, true)]
+    [InlineData(9, 0, true)]
+    public void The_journal_may_reach_twice_its_limit_for_a_peer_that_advances(int times, int silence, bool begins)
+    {
+        var checkpointer = Create(_kit, bytes: _kit.Core.State.AppliedBytes / times);
+        _kit.Receive(3, new FetchState(E(1), 1, Uid.Zero, new(default, "k"u8.ToArray())));
+        _kit.Later(silence);
+        checkpointer.Tick(_kit.Now);
+        Assert.Equal(begins, !checkpointer.IsSettled);
+    }
+
     [Fact]
     public void It_does_not_wait_for_a_peer_that_cannot_read_the_one_before_and_is_begun_anew()
     {
