@@ -64,7 +64,11 @@ internal sealed class RoomProperty(World world)
         foreach (var space in stores.Where(space => isInvolved || space.ChangedBy == command.Token))
         {
             if (command.Action == PoolAction.Undo && space.Id != record?.Source) world.Violate(Undo, text);
-            if (plan is null) continue;
+            // Only the files tell that a small replica is incomplete, or how large an orphan is.
+            if (plan is null || plan.Source is { Figures: null or { UsedBytes: < 1 << 20 } }
+                && record?.Warnings?.Any(w => w.Contains($"{space.Kept!.Space.StoreId}", StringComparison.Ordinal))
+                    == true)
+                continue;
             world.Marks.Add(space.ChangedBy == command.Token ? "own eviction announced" : "eviction announced");
             if (!plan.Evicted!.Any(one => one.Id == space.Kept!.Space.StoreId && one.Nodes.Contains(machine.Name)))
                 world.Violate(Announced, $"{command.Action}: {text}");

@@ -89,9 +89,13 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     /// <summary>The plan as far as the survey shows it.</summary>
     public RevivalPlan Plan(PoolSurvey survey, PoolCommand command)
     {
-        var holders = HoldersIn(survey);
-        return RevivalPlan.Of(
-            survey, command, this, new(holders, holders.Length, Source.Info.Figures, Forecast(survey, command)));
+        var (holders, old, data) = (HoldersIn(survey), Source.Space, Source.Info.Figures);
+        // A node that has lost its disk has a directory again, but one that is far too small for the data.
+        var filled = Array.FindAll(
+            holders, node => Source.IsLive || !(survey.DiskBytesOf(old, node) < data?.UsedBytes / 4));
+        var loss = Forecast(survey, command)
+            ?? LossOf(command with { Action = PoolAction.Rescue }, survey, old, filled.Length, old.Nodes.Length);
+        return RevivalPlan.Of(survey, command, this, new(filled, holders.Length, data, loss));
     }
 
     private string[] HoldersIn(PoolSurvey survey) =>

@@ -37,6 +37,25 @@ public sealed class PoolSimulationSpec
         half => new World(2 * (ulong)half) { EvictsEarly = true }.Run().Violations.ContainsKey(property));
 
     [Fact]
+    public void The_plan_of_an_undo_does_not_count_on_empty_directories()
+    {
+        var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Open, 0, ["n1", "n2", "n3"]);
+        var store = new KeptStore(space, StoreState.Deleted, default, DateTimeOffset.MaxValue);
+        var kept = space.Delete() with { Kept = store with { Figures = new(1, 1, 1, 10_000_000) } };
+        var report = new NodeReport(0, "", 0, 0, [], []) { Free = new(1 << 30, 0, 35_000_000, 1 << 30) };
+        var nodes = space.Nodes.Select(node => new SurveyedNode(
+            new(node, $"{node}:1", ""), true,
+            report with { Orphans = [new(kept, false, node == "n1" ? 20_000_000 : 100_000)] }));
+        var survey = new PoolSurvey(Catalogue.Empty, [.. nodes]);
+        var undo = new PoolCommand(PoolAction.Undo, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+
+        var plan = Revival.Begin(survey, undo).Plan(survey, undo);
+
+        Assert.Contains("only 1 of the 3", plan.Space.Warnings![0]);
+        Assert.Equal(space.Id, Assert.Single(plan.Disk.Evicted).Id);
+    }
+
+    [Fact]
     public void An_undo_from_an_intact_majority_goes_on_when_the_third_node_returns()
     {
         var world = Enumerable.Range(1, 100).Select(seed => new World((ulong)seed))
