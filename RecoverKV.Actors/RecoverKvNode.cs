@@ -272,6 +272,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
             _supervisor.Tell(new PeerDisconnected(peer), ActorRefs.NoSender);
     }
 
+    /// <summary>R18: makes that replica check which nodes are alive, even if it rests.</summary>
+    internal void CheckPeers() => _supervisor.Tell(new PeerFellSilent(), ActorRefs.NoSender);
+
     /// <summary>Sends a request of the archiver to the replica.</summary>
     /// <exception cref="AskTimeoutException">The replica is not running.</exception>
     internal Task<T> AskAsync<T>(ArchiveFeed.Request request, CancellationToken cancellation) =>

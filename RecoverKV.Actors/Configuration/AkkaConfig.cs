@@ -44,6 +44,8 @@ public static class AkkaConfig
         {{General(settings)}}
         akka.scheduler.implementation = "RecoverKV.Actors.Timers.SharedScheduler, RecoverKV.Actors"
         akka.actor.recoverkv-strand.time-sliced = on
+        {{JournalDispatcher}}.borrows-thread = on
+        {{StoreDispatcher}}.borrows-thread = on
         # A time slice ends only between two runs of a mailbox.
         akka.actor.recoverkv-strand.throughput = 4
         # Akka chooses this mailbox anyway, but without its name it merges the whole configuration to size the stash.

@@ -24,6 +24,9 @@ internal sealed record SpaceRuntime(
     Func<Sequencer, bool> IsIdle, Func<long, long>? DiskShare, (TimeSpan Busy, TimeSpan Idle) DiskChecks,
     bool IsPlacedByPool, bool LogsClockPauses)
 {
+    /// <inheritdoc cref="ProtocolOptions.Liveness"/>
+    public INodeLiveness? Liveness { get; init; }
+
     /// <summary>That of the default space, which never waits for the others.</summary>
     public static SpaceRuntime OfDefault { get; } = new(
         AkkaConfig.Of, Send: null, Campaigns: null, Ticker.Interval, IsIdle: sequencer => sequencer.IsSettled,

@@ -303,4 +303,22 @@ internal enum InjectedBugs
 
     /// <summary>R1: the end of a connection counts however often its node has turned out to be alive.</summary>
     ResetsTrusted,
+
+    /// <summary>R18: the time limits do not grow when the nodes are short of CPU time.</summary>
+    LatenessIgnored,
+
+    /// <summary>R18: a late heartbeat ends a rest although its node is alive.</summary>
+    LiveNodeSuspected,
+
+    /// <summary>R18: a replica keeps resting when most nodes are silent.</summary>
+    RestsWhenCutOff,
+
+    /// <summary>R18: a keep-alive that gets no response does not end a rest.</summary>
+    KeepAliveNeverWakes,
+
+    /// <summary>R18: the time between the ticks of a rest counts as a pause for client leases.</summary>
+    RestNotCounted,
+
+    /// <summary>R18: the first election after a start does not wait for the replicas of live nodes.</summary>
+    StartNotAwaited,
 }

@@ -33,8 +33,31 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>R6: <see cref="ProtocolOptions.FetchTimeout"/>, and more where round trips are long.</summary>
     public TimeSpan FetchTimeout { get; set; } = options.FetchTimeout;
 
-    /// <summary>R1: by how much five round trips to a majority exceed the lease time now.</summary>
-    public TimeSpan Slack { get; set; }
+    /// <summary>R1: by how much five round trips to a majority exceed the lease time now, or the
+    /// <see cref="ViewGrace"/> if that is more.</summary>
+    public TimeSpan Slack
+    {
+        get => Times.Max(field, ViewGrace);
+        set;
+    }
+
+    /// <summary>R18: how much longer a live node may take, because nodes are short of CPU time.</summary>
+    public TimeSpan Grace { get; set; }
+
+    /// <summary>R18: the same if the sequencer's node and a majority are alive; otherwise zero.</summary>
+    public TimeSpan ViewGrace { get; set; }
+
+    /// <summary>R18: whether nodes are short of CPU time.</summary>
+    public bool IsLate => Grace > TimeSpan.Zero;
+
+    /// <summary>R18: what their lateness adds to the wait for one response.</summary>
+    public TimeSpan ResponseGrace => Grace / 4;
+
+    /// <summary><see cref="ProtocolOptions.ResendInterval"/>, and more while nodes are late.</summary>
+    public TimeSpan ResendInterval => Options.ResendInterval + ResponseGrace;
+
+    /// <summary>R18: for how long the resting replica of a live node may be silent, unless a call needs it.</summary>
+    public TimeSpan HungAfter => HasBug(InjectedBugs.LiveNodeSuspected) ? default : 5 * Options.RestInterval + Grace;
 
     /// <summary>The bugs that a spec has injected.</summary>
     public InjectedBugs Bugs { get; set; }
@@ -44,6 +67,12 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>Whether a spec has injected this bug.</summary>
     public bool HasBug(InjectedBugs bug) => Bugs == bug;
+
+    /// <inheritdoc cref="INodeLiveness.AliveFor"/>
+    public TimeSpan AliveFor(NodeId node) => Options.Liveness?.AliveFor(node) ?? TimeSpan.Zero;
+
+    /// <summary>R18: whether a node is known to be alive, whatever its replica does.</summary>
+    public bool IsAlive(NodeId node) => AliveFor(node) > TimeSpan.Zero;
 
     /// <summary>Takes the nodes and the limits from the view that is accepted or led.</summary>
     public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster

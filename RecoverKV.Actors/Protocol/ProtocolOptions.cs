@@ -80,6 +80,13 @@ public sealed record ProtocolOptions
     /// <summary>R18: for how long a call keeps a view from resting.</summary>
     internal TimeSpan RestAfter { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>R18: which nodes are alive or late; null if the replica has only its own messages to go by.</summary>
+    internal INodeLiveness? Liveness { get; init; }
+
+    /// <summary>R18: the longest time between ticks, and so between heartbeats, while nodes are late. It keeps a
+    /// replica in service that does not know of their lateness.</summary>
+    internal TimeSpan LateTick => Lease / 4;
+
     /// <summary>R18: bounds the campaigns of a node's replicas; null for no bound.</summary>
     internal Elections.ICampaignLimit? Campaigns { get; init; }
 

@@ -48,8 +48,16 @@ public sealed partial class ReplicaCore
     /// <summary>R18: whether the view rests, so that no tick is needed before <see cref="RestEndsAt"/>.</summary>
     internal bool IsResting => _parts.Rest.IsResting;
 
-    /// <inheritdoc cref="Replication.Rest.OverdueAt"/>
-    internal TimeSpan RestEndsAt => _parts.Rest.OverdueAt;
+    /// <summary>R18: when a replica that has just ticked, and rests, needs its next tick.</summary>
+    internal TimeSpan RestEndsAt => IsWaiting ? _context.Now : Times.Min(_parts.Rest.OverdueAt, _parts.Upkeep.DueAt);
+
+    /// <summary>R18: the time between ticks while nodes are short of CPU time; otherwise zero.</summary>
+    internal TimeSpan LateTick => _context.IsLate ? Options.LateTick : TimeSpan.Zero;
+
+    /// <inheritdoc cref="Replication.Rest.IsCutOff"/>
+    internal bool IsCutOff(TimeSpan now) => _parts.Rest.IsCutOff && !Serves(now);
+
+    private bool IsWaiting => IsForwarding || _parts.ReadIndex.HasWaiting;
 
     /// <summary>When the read lease ends that an election waits for. A tick at that moment continues it.</summary>
     internal TimeSpan? TickDueAt => _parts.Election.AwaitedLease?.End;
@@ -214,7 +222,7 @@ public sealed partial class ReplicaCore
         && (Serves(now) || (!_parts.Log.IsInSync && LastHeartbeat.Epoch == View.Epoch && KnownSequencer(now) != null));
 
     /// <summary>R1: the round trip to a majority, if that lengthens the time limits; otherwise zero.</summary>
-    internal TimeSpan SlowMajority => _context.Slack > TimeSpan.Zero ? _parts.Delay.RoundTrip : TimeSpan.Zero;
+    internal TimeSpan SlowMajority => _context.Slack > _context.ViewGrace ? _parts.Delay.RoundTrip : TimeSpan.Zero;
 
     private WriteWait? WritesWaitFor(TimeSpan now) =>
         _parts.Election.AwaitedLease is var (holder, end) && now < end

@@ -144,7 +144,7 @@ public sealed partial class ReplicaCore
         }
 
         _parts.Delay.Tick(IsResting);
-        _parts.Rest.Tick();
+        _parts.Rest.Tick(IsWaiting);
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
         if (Options.StepsOnTick) _parts.Applier.Step();
@@ -152,14 +152,14 @@ public sealed partial class ReplicaCore
         _parts.Leadership.ReportStatus();
         _embedded?.Tick();
         Settle();
-        _parts.Upkeep.Tick();
+        _parts.Upkeep.Tick(IsResting);
         _parts.Disconnections.Tick();
         _parts.Election.Tick();
         _parts.Diagnostics.Tick(WritesWaitFor(now));
         if (!_parts.Rest.CoversSilenceAt(now)) _parts.Relay.Tick();
         _parts.Departure.Tick();
         _parts.Reads.Tick();
-        _parts.Watches.Tick();
+        _parts.Watches.Tick(IsResting);
         _parts.Transfer.Tick();
         _parts.Source.Receivers.Tick();
         _parts.Gaps.Continue();
@@ -239,7 +239,9 @@ public sealed partial class ReplicaCore
     /// <summary>R17: calls of this node's fronts, in their order.</summary>
     internal void Forward(TimeSpan now, ReadOnlySpan<IFrontCall> calls)
     {
-        var isRunning = BeginCall(now);
+        var wakes = false;
+        foreach (var call in calls) wakes |= call is not IFrontQuestion { Question: LeaseQuestion.KeepAlive };
+        var isRunning = wakes ? BeginCall(now) : Begin(now);
         _parts.Forwarding.Submit(calls);
         if (isRunning) Settle();
     }
@@ -288,7 +290,19 @@ public sealed partial class ReplicaCore
     /// <summary>R13: a keep-alive, or another request about client leases.</summary>
     public void Ask(TimeSpan now, ICaller caller, LeaseRequest request)
     {
-        if (BeginCall(now)) _parts.ClientLeases.Ask(caller, request);
+        // R18: the holder of a short lease could not wait until a view that rests has replaced its sequencer.
+        var shortest = 3 * Options.RestInterval.TotalMilliseconds;
+        var wakes = !IsSequencer || request.Question != LeaseQuestion.KeepAlive
+            || (shortest > 0 && request.Leases.Any(id => State.Leases.Find(id)?.Record.TimeToLive < shortest));
+        if (wakes ? BeginCall(now) : Begin(now)) _parts.ClientLeases.Ask(caller, request);
+    }
+
+    /// <inheritdoc cref="Replication.Rest.SequencerSought"/>
+    internal void SequencerSought(TimeSpan now)
+    {
+        if (!Begin(now)) return;
+        _parts.Rest.SequencerSought();
+        Settle();
     }
 
     /// <summary>R14: begins a watch.</summary>

@@ -46,7 +46,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Indexes = new ReadIndexService(context, Log, Lease, ReadIndex);
         Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
         Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
-        Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, ReadIndex, tellSequencer);
+        Leadership = new Leadership(context, Service, Log, machine, Quota, Identity, Lease, ReadIndex, tellSequencer);
         ClientLeases = new LeaseService(context, Log, machine, Lease, ReadIndex, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
         Forwarding = new Forwarding(context, Log, machine);

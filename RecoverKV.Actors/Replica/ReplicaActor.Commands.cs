@@ -102,7 +102,7 @@ internal sealed partial class ReplicaActor
                     "The sequencer has failed; this node steps down, and an election follows");
                 _core.SequencerFailed(Now);
                 break;
-            case Ticker.Tick:
+            case Ticker.Tick or PeerFellSilent:
                 break;
             case Effect.ApplyMore:
                 _core.ApplyMore(Now);
@@ -240,6 +240,7 @@ internal sealed partial class ReplicaActor
                 _reads.Serve(Now, backup, Sender);
                 break;
             case ClusterViewRequest request:
+                _core.SequencerSought(Now);
                 Sender.Tell(ViewFor(request.Id), _gateway);
                 break;
             case NodeStatusRequest request:

@@ -114,6 +114,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             StepsOnTick = false,
             EmbedsSequencer = false,
             Campaigns = _host.Runtime.Campaigns,
+            Liveness = _host.Runtime.Liveness,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,

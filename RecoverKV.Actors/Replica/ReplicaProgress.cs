@@ -89,7 +89,10 @@ internal sealed class ReplicaProgress
     {
         // The only member of a cluster cannot lose it.
         var isAlone = core.View.Members is [var only] && only == core.Options.Self;
-        _lacksSequencer = !_hasLeft && !isAlone && core.KnownSequencer(now) is null && !core.HasLiveCandidate(now);
+        // R18: a replica that may rest learns it from its node, which has waited already.
+        var isCutOff = core.IsCutOff(now);
+        _lacksSequencer = !_hasLeft && !isAlone
+            && (isCutOff || (core.KnownSequencer(now) is null && !core.HasLiveCandidate(now)));
         var hadStalled = DiskWait >= MinLease;
         Volatile.Write(ref _diskWait, core.DiskWait(now).Ticks);
         // When a stalled disk recovers, the election has yet to take place.
@@ -100,7 +103,7 @@ internal sealed class ReplicaProgress
             return;
         }
 
-        var limit = _lease * (_isStarting ? CutOffAfterStart : CutOffAfter);
+        var limit = _lease * (isCutOff ? 0 : _isStarting ? CutOffAfterStart : CutOffAfter);
         if (now - (_lackingSince ??= now) < limit || _cutOff.IsCancellationRequested) return;
         // Asynchronously, because this runs on the replica's executor.
         _ = _cutOff.CancelAsync();

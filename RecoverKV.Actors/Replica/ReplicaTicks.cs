@@ -1,4 +1,5 @@
 using Akka.Actor;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
@@ -30,10 +31,11 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
                 return true;
             case PeerEnvelope { Message: Heartbeat } or SequencerOutput.Replicate(Heartbeat):
                 return IsIdle || core.IsResting;
+            case PeerEnvelope { Message: Confirm or Probe or ProbeReply } or WatchProgressRequest when core.IsResting:
             case PeerEnvelope { Message: HeartbeatAck or Confirm { Number: 0 } or ConfirmReply { Number: 0 } }
                 or MemberLags or DiskSpaceMonitor.Seen
                 or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect or ArchiveFeed.Request:
-                return false;
+                return _ticker.IsResting && !core.IsResting;
             default:
                 _ticker.Work(now);
                 return false;
@@ -46,7 +48,8 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
     public void Tick(TimeSpan now, bool isHostSettled)
     {
         core.Tick(now);
-        if (isHostSettled && core.IsResting && !core.IsForwarding) _ticker.Rest(core.RestEndsAt - now);
+        if (isHostSettled && core.IsResting) _ticker.Rest(Times.Max(core.RestEndsAt - now, core.LateTick));
+        else if (core.LateTick > TimeSpan.Zero) _ticker.Slow(core.LateTick);
         else _ticker.Review(now, isHostSettled && core.IsSettled(now));
     }
 

@@ -92,8 +92,9 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             case Ticker.Tick:
                 _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
                 // Resting spaces share a few moments, so that their heartbeats travel together.
-                if (_sequencer.IsResting)
-                    _ticker.Rest(_restInterval - new TimeSpan(now.Ticks % (_restInterval / 8).Ticks));
+                var due = _sequencer.NextRoundAt;
+                if (_sequencer.IsResting) _ticker.Rest(due - new TimeSpan(due.Ticks % (_restInterval / 8).Ticks) - now);
+                else if (_sequencer.LateTick > TimeSpan.Zero) _ticker.Slow(_sequencer.LateTick);
                 else _ticker.Review(now, _runtime.IsIdle(_sequencer));
                 _callers.Tick(now);
                 _refusals.Tick(now);

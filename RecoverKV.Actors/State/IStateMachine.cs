@@ -16,7 +16,7 @@ internal interface IStateMachine
     /// <summary>Whether the next request is partly applied.</summary>
     bool IsPaused { get; }
 
-    /// <summary>R18: whether it has no watches, no leases and no history to sweep.</summary>
+    /// <summary>R18: whether it has no watch that is behind, and no history to sweep.</summary>
     bool IsIdle { get; }
 
     /// <summary>How much space the state takes.</summary>

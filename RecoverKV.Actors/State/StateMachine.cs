@@ -38,7 +38,7 @@ internal sealed class StateMachine : IStateMachine
     public bool IsPaused => _state.IsPaused;
 
     /// <inheritdoc/>
-    public bool IsIdle => Watches.Count == 0 && _state.Leases.Count == 0 && _state.History.IsSwept;
+    public bool IsIdle => !Watches.HasLate && _state.History.IsSwept;
 
     /// <inheritdoc/>
     public StateUsage Usage => new(

@@ -11,7 +11,7 @@ internal sealed class SpaceQueue : IThreadPoolWorkItem
 
     private static readonly int Places = 2 * Environment.ProcessorCount;
 
-    private readonly ConcurrentQueue<IThreadPoolWorkItem> _waiting = new();
+    private readonly ConcurrentQueue<(IThreadPoolWorkItem Strand, long Since)> _waiting = new();
 
     // Those that wait or run.
     private int _count;
@@ -19,15 +19,23 @@ internal sealed class SpaceQueue : IThreadPoolWorkItem
     /// <summary>Whether the spaces are short of CPU time.</summary>
     public bool IsLong => Volatile.Read(ref _count) > 8 * Places;
 
+    /// <summary>For how long the strands wait.</summary>
+    public RecentPeak Waits { get; } = new();
+
     public void Add(IThreadPoolWorkItem strand)
     {
-        _waiting.Enqueue(strand);
+        _waiting.Enqueue((strand, Environment.TickCount64));
         if (Interlocked.Increment(ref _count) <= Places) NodeThreads.Run(this);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        if (_waiting.TryDequeue(out var strand)) strand.Execute();
+        if (_waiting.TryDequeue(out var next))
+        {
+            if (Environment.TickCount64 is var now && now > next.Since) Waits.Add(now, now - next.Since);
+            next.Strand.Execute();
+        }
+
         if (Interlocked.Decrement(ref _count) >= Places) NodeThreads.Run(this);
     }
 }

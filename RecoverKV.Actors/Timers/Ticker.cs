@@ -17,6 +17,9 @@ internal sealed class Ticker
     private readonly TimeSpan _interval, _idleInterval;
     private TimeSpan _workedAt;
 
+    // Whether the timer fires only once, so that each tick must plan the next.
+    private bool _isSingle;
+
     /// <summary>Starts to tick.</summary>
     /// <param name="timers">The actor's timers.</param>
     /// <param name="interval">The time between ticks while there is work, if it fits twice into the idle
@@ -48,8 +51,9 @@ internal sealed class Ticker
     {
         _workedAt = now;
         if (!IsIdle) return;
+        if (IsResting) StartSingle(_interval);
+        else Start(_interval);
         IsIdle = IsResting = false;
-        Start(_interval);
     }
 
     /// <summary>Called after each tick.</summary>
@@ -58,18 +62,37 @@ internal sealed class Ticker
     public void Review(TimeSpan now, bool isSettled)
     {
         if (!isSettled || IsResting) Work(now);
+        if (_isSingle) Start(_interval);
         if (IsIdle || now - _workedAt < IdleAfter || _idleInterval <= Interval) return;
         IsIdle = true;
         // The first of these ticks is not late for whatever the last short one found not yet due.
         _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval, _idleInterval);
     }
 
+    /// <summary>R18: called after a tick in place of <see cref="Review"/>, while nodes are short of CPU time. The next
+    /// tick counts from this one, so none pile up. The random part spreads the ticks of a node's spaces.</summary>
+    public void Slow(TimeSpan interval)
+    {
+        IsIdle = IsResting = false;
+        StartSingle(interval * (1 - Random.Shared.NextDouble() / 4));
+    }
+
     /// <summary>R18: no tick is needed for this time, unless there is work.</summary>
     public void Rest(TimeSpan time)
     {
         IsIdle = IsResting = true;
-        Start(time > _interval ? time : _interval);
+        StartSingle(time > _interval ? time : _interval);
     }
 
-    private void Start(TimeSpan interval) => _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, interval);
+    private void Start(TimeSpan interval)
+    {
+        _isSingle = false;
+        _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, interval);
+    }
+
+    private void StartSingle(TimeSpan time)
+    {
+        _isSingle = true;
+        _timers.StartSingleTimer(Tick.Instance, Tick.Instance, time);
+    }
 }

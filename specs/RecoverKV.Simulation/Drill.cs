@@ -14,4 +14,10 @@ internal enum Drill
 
     /// <summary>The connections of the sequencer, or of all nodes, are reset every second.</summary>
     Resets,
+
+    /// <summary>A view that rests gets a call, while all nodes are short of CPU time.</summary>
+    Overload,
+
+    /// <summary>A replica of a view that rests hangs, while its node stays alive.</summary>
+    Hang,
 }

@@ -82,6 +82,8 @@ internal static class MutationSearch
         InjectedBugs.DisconnectionIgnored,
         InjectedBugs.HeardSequencerDeposed,
         InjectedBugs.ResetsTrusted,
+        InjectedBugs.LatenessIgnored,
+        InjectedBugs.LiveNodeSuspected,
     ];
 
     /// <returns>Null if no seed meets it.</returns>
@@ -106,6 +108,8 @@ internal static class MutationSearch
         InjectedBugs.DisconnectionIgnored => Drill.Crash,
         InjectedBugs.HeardSequencerDeposed => Drill.BadLink,
         InjectedBugs.ResetsTrusted => Drill.Resets,
+        InjectedBugs.LatenessIgnored => Drill.Overload,
+        InjectedBugs.LiveNodeSuspected => Drill.Hang,
         _ => null,
     };
 

@@ -36,6 +36,7 @@ var (
 			"it need only answer Put and Range, and node 0 counts as its leader")
 	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore and snapshot, a multiple of 100")
 	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
+	leaseTTL   = flag.Int("lease", 30, "the TTL in seconds of each tenant's lease in the row dense; 0 for no lease")
 	killCount  = flag.Int("kills", 100, "kills of the leader in each round of the row kills")
 	roundTrip  = flag.Duration("round-trip", 0, "a delay between the nodes, such as 40ms; not for the native rows")
 	otherPort  = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")

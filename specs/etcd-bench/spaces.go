@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -64,7 +64,7 @@ func (c *cluster) createSpaces(settings string) error {
 }
 
 // denseSpaces measures the time until every space has taken a write, after a cold start and after the kill of a node.
-// During the kill, one space in 20 gets up to five writes a second.
+// After the start, each space gets a tenant. During the kill, one space in 20 gets up to five writes a second.
 func denseSpaces(c *cluster) ([]figure, error) {
 	if c.kind != recoverKV {
 		return nil, nil
@@ -93,6 +93,12 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	if err := untilAllWrite("cold start"); err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithCancel(running)
+	defer cancel()
+	clients := &tenants{cluster: c, ctx: ctx}
+	if _, err := measure(32, *spaceCount, clients.start); err != nil {
+		return nil, err
+	}
 	sleep(15 * time.Second)
 	before := c.usage()
 	sleep(10 * time.Second)
@@ -103,8 +109,6 @@ func denseSpaces(c *cluster) ([]figure, error) {
 		kibibytes += sum(anonymousLine, status)
 	}
 	add("idle: resident MiB of all nodes, without mapped files", kibibytes/1024)
-	ctx, cancel := context.WithCancel(running)
-	defer cancel()
 	for i := 0; i < *spaceCount; i += 20 {
 		go func(space int) {
 			for c.putInSpace(ctx, space) == nil && sleep(200*time.Millisecond) {
@@ -114,24 +118,14 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	sleep(5 * time.Second)
 	c.kill(members - 1)
 	err := untilAllWrite("kill -9 of a node")
+	add("watches that have ended", float64(atomic.LoadInt64(&clients.endedWatches)))
+	add("leases that were lost", float64(atomic.LoadInt64(&clients.lostLeases)))
 	return figures, err
 }
 
 // putInSpace repeats a put at the first node until it succeeds, for at most a minute.
 func (c *cluster) putInSpace(ctx context.Context, space int) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for ; ctx.Err() == nil; sleep(50 * time.Millisecond) {
-		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, c.clientURL(0)+"/v3/kv/put",
-			strings.NewReader(`{"key": "aw==", "value": "dg=="}`))
-		request.Host = fmt.Sprintf("s%d.kv.test", space)
-		if response, err := http.DefaultClient.Do(request); err == nil {
-			if _ = response.Body.Close(); response.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
-	}
-	return fmt.Errorf("the space s%d has taken no write for a minute", space)
+	return c.askSpace(ctx, space, "/v3/kv/put", `{"key": "aw==", "value": "dg=="}`, &struct{}{})
 }
 
 // awaitSpaces waits until every space has a sequencer and this state.

@@ -108,7 +108,8 @@ internal sealed class Campaign(
 
     /// <summary>Whether it has heard nobody for a while. It may be waiting out their pauses, but must not keep them
     /// from electing another node.</summary>
-    public bool IsUnanswered => context.Now - Times.Max(_progressAt, delay.RepliedAt) > 3 * _options.Lease;
+    public bool IsUnanswered => context.Now - Times.Max(_progressAt, delay.RepliedAt) > 3 * _options.Lease
+        + context.Grace;
 
     private int Majority => _members.Length / 2 + 1;
 
@@ -121,10 +122,11 @@ internal sealed class Campaign(
         // part has a bound, which doubles with each failure.
         var most = delay.Proven + _options.CampaignTimeout * (2 << Math.Min(failures.Timeouts, 16));
         if (!context.HasBug(InjectedBugs.CampaignTimeFixed)) limit += 3 * Times.Min(delay.WithSync, most);
+        if (context.IsLate && (_view?.InSync ?? []).All(context.IsAlive)) limit += context.Grace;
         if (context.Now - _progressAt > limit && !delay.WasPaused) (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
         else if (_view is null) CreateView();
-        if (Failure is null && !IsUnanswered && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
+        if (Failure is null && !IsUnanswered && context.Now - _sentAt >= context.ResendInterval) SendRequests();
     }
 
     /// <summary>Whether its view waits for this node to accept it, while another view could do without.</summary>
@@ -258,11 +260,12 @@ internal sealed class Campaign(
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var isRetry = failures.Synchronizations > 0;
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
-        var expected = Purpose.Wanted
-            ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
+        var expected = Purpose.Wanted ?? newest.Members.Select(member => member.Node)
+            .Where(node => isRetry || node != newest.Sequencer || context.IsAlive(node));
         bool IsNear(NodeId n) => !disconnections.IsGone(n) && (!timer.HasLostSequencer || newest.InSync.Contains(n));
-        return expected.Any(node => !HasPromised(node) && (isRetry || IsNear(node)))
-            && WaitsForRest(_startedAt, wait);
+        NodeId[] missing = [.. expected.Where(node => !HasPromised(node) && (isRetry || IsNear(node)))];
+        if (missing.Any(context.IsAlive)) wait += context.ResponseGrace;
+        return missing.Length > 0 && WaitsForRest(_startedAt, wait);
     }
 
     // The wait begins when a majority has responded, and is longer if that was slow. Otherwise each view change of an
@@ -306,7 +309,7 @@ internal sealed class Campaign(
         // R15: a learner becomes a member only together with being in-sync.
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
-        if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, _options.ResendInterval)) return;
+        if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, context.ResendInterval)) return;
         (AwaitedLease, _progressAt) = (_leases.Last(from, _members), context.Now);
         if (AwaitedLease is not null) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));

@@ -13,6 +13,9 @@ internal sealed class Election(
     Leadership leadership, Voter voter, QuorumDelay delay, ReadLease lease, LeaseNotes notes, Rest rest,
     Disconnections disconnections)
 {
+    // R18, in lease times: how far apart the nodes may be in starting their replicas.
+    private const int StartSpread = 10;
+
     private readonly ProtocolOptions _options = context.Options;
 
     // At most one of the two is set. During a canvass the replica still leads or follows.
@@ -52,6 +55,10 @@ internal sealed class Election(
     private bool IsViewSlow => !rest.CoversSilenceAt(context.Now) && (context.Slack > TimeSpan.Zero
         || (lease.IsEchoLate && context.Now - timer.LastHeartbeat < log.LeaseTime / 4));
 
+    private bool MayAwaitStart => _options.Liveness is not null && log.HasView && lease.HeardView is null
+        && context.Now - context.StartedAt < StartSpread * _options.Lease && !rest.HasBeenNeeded
+        && !context.HasBug(InjectedBugs.StartNotAwaited);
+
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
     // A canvass may go by this view or the accepted one, because a shown view may have no effect on an election. A
@@ -70,17 +77,19 @@ internal sealed class Election(
     public void Tick()
     {
         if (_canvass is { } canvass
-            && context.Now - canvass.StartedAt >= _options.ResendInterval + 2 * delay.RoundTrip)
+            && context.Now - canvass.StartedAt >= context.ResendInterval + 2 * delay.RoundTrip)
         {
             (_canvass, _failedAt) = (null, context.Now);
             if (!leadership.IsLeading)
             {
                 diagnostics.NoteNoQuorum(Newest, canvass.Responded, canvass.WouldPromise);
-                timer.RetryWithin(_options.ElectionJitter + BackOff);
+                timer.RetryWithin(_options.ElectionJitter + BackOff, pauses: AwaitsStart(canvass) ? 1 : 0);
             }
         }
 
         Ping();
+        // R18: a campaign that is slow for lack of CPU time keeps its place.
+        if (_campaign?.Age < context.Grace) _options.Campaigns?.Begin(context.Now, _options.Run);
         _campaign?.Tick();
         ReviewCampaign();
         if (leadership.IsLeading || rest.CoversSilenceAt(context.Now) || !timer.IsDue) return;
@@ -198,7 +207,8 @@ internal sealed class Election(
 
         canvass.Responded.Add(from);
         if (message.Would) canvass.WouldPromise.Add(from);
-        if (!IsEnough(canvass.WouldPromise, canvass.Purpose) || AwaitsLongLease(canvass)) return;
+        if (!IsEnough(canvass.WouldPromise, canvass.Purpose)) return;
+        if (AwaitsStart(canvass) || AwaitsLongLease(canvass)) return;
         _canvass = null;
         // This replica may have promised to another candidate meanwhile.
         if (canvass.Epoch > log.Promised.Epoch && !MustQueue(canvass.Purpose))
@@ -246,11 +256,13 @@ internal sealed class Election(
     {
         if (_campaign is { } campaign)
         {
-            if (campaign.Age >= _options.ResendInterval || context.Slack > TimeSpan.Zero)
-                delay.Ping(Nodes, campaign.IsUnanswered ? Epoch.Zero : campaign.Epoch, _options.ResendInterval);
+            if (campaign.Age >= context.ResendInterval || context.Slack > context.ViewGrace)
+                delay.Ping(Nodes, campaign.IsUnanswered ? Epoch.Zero : campaign.Epoch, context.ResendInterval);
             return;
         }
 
+        // R18: the nodes have measured this delay already.
+        if (context.IsLate || MayAwaitStart) return;
         var isLate = leadership.IsLeading
             ? context.Now - _failedAt < log.LeaseTime
             : context.Now - timer.LastHeartbeat > 1.5 * log.LeaseTime && !rest.CoversSilenceAt(context.Now)
@@ -275,6 +287,10 @@ internal sealed class Election(
         return voters.Count(voter => context.Votes(view, voter)) >= view.Majority
             || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && leadership.HasSequencer);
     }
+
+    // R18: a member whose node is alive is about to start too, and would need a second election.
+    private bool AwaitsStart(Canvassing canvass) => MayAwaitStart && log.View.Members.Any(
+        member => context.IsAlive(member.Node) && canvass.Responded.All(other => other.Node != member.Node));
 
     // R8: no member answers reads during a campaign. A sequencer therefore lets most of a long read lease run out
     // first, if it is dropping the holder and cannot expect its promise.
@@ -323,7 +339,7 @@ internal sealed class Election(
         if (campaign.HasTimedOut) _failures = _failures.With(campaign);
         // The three phases of a campaign and its timeout take up to eight responses.
         var response = Times.Min(delay.Proven, delay.WithSync);
-        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * response))
+        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * response) + context.Grace)
         {
             // One member's trouble does not end the tenure. Try again without those that did not respond, and without
             // a change of the membership, which will be asked for again. If the chosen members failed to synchronize,

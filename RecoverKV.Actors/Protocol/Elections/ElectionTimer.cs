@@ -32,12 +32,17 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
 
     /// <summary>Whether it is this replica's turn to canvass. Pauses that ended a lease time ago do not excuse the
     /// silence of a sequencer.</summary>
-    public bool IsDue => context.Now >= _dueAt && !delay.WasPaused && context.Now >= _dueAt
+    public bool IsDue => context.Now >= _dueAt && !delay.WasPaused && !AwaitsLateNode && context.Now >= _dueAt
         + _roundTrips * (_followsSequencer && delay.SincePause >= log.LeaseTime ? delay.Network : delay.RoundTrip);
+
+    // R18: the sequencer or the candidate is on a live node, and may only be waiting for CPU time.
+    private bool AwaitsLateNode => context.IsLate
+        && context.Now - Times.Max(_candidateHeardAt, HasLostSequencer ? null : LastHeartbeat) < context.Grace
+        && log.Promised.Candidate != context.Self.Node && context.IsAlive(log.Promised.Candidate);
 
     /// <summary>Whether the candidate that has this replica's promise is still at work.</summary>
     public bool HasLiveCandidateAt(TimeSpan now) =>
-        now - _candidateHeardAt < 2 * (_options.ResendInterval + delay.RoundTrip);
+        now - _candidateHeardAt < 2 * (context.ResendInterval + delay.RoundTrip);
 
     /// <summary>That candidate has sent a sign of life.</summary>
     public void CandidateHeard()

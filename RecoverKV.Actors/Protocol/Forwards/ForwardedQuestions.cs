@@ -62,9 +62,9 @@ internal sealed class ForwardedQuestions(ProtocolContext context, ReplicaLog log
 
     private void Send(long id, Question question)
     {
-        if (!route.IsOpen) return;
+        if (!route.TakesQuestions) return;
         var call = question.Call;
-        question.DueAt = context.Now + log.LeaseTime / 2;
+        question.DueAt = context.Now + log.LeaseTime / 2 + context.ResponseGrace;
         (question.SentAfter, question.IsRefused) = (_heartbeats, false);
         route.Send(new Forwarded(call.Principal, new LeaseRequest(id, call.Question, [call.Lease], log.Cluster)));
     }

@@ -9,10 +9,14 @@ internal sealed class SequencerRoute(ProtocolContext context, ReplicaLog log)
     private Epoch _epoch;
     private NodeId _node;
     private TimeSpan _heardAt = Times.Never;
+    private TimeSpan _rest;
     private SplitMix64 _ids = new(context.Options.Seed ^ (ulong)context.Options.Run);
 
     /// <summary>Whether to send now. A write that is held back can still fail with a known outcome.</summary>
     public bool IsOpen => context.Now - _heardAt < log.Patience;
+
+    /// <summary>R18: the same for a request that may be repeated, and that a sequencer answers at rest.</summary>
+    public bool TakesQuestions => context.Now - _heardAt < log.Patience + _rest;
 
     public bool IsLocal => _node == context.Self.Node;
 
@@ -27,7 +31,7 @@ internal sealed class SequencerRoute(ProtocolContext context, ReplicaLog log)
     public bool Follow(Heartbeat heartbeat)
     {
         var isFirst = heartbeat.Epoch != _epoch;
-        (_epoch, _node, _heardAt) = (heartbeat.Epoch, log.View.Sequencer, context.Now);
+        (_epoch, _node, _heardAt, _rest) = (heartbeat.Epoch, log.View.Sequencer, context.Now, heartbeat.Rest);
         return isFirst;
     }
 

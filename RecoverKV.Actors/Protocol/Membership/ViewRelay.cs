@@ -13,7 +13,8 @@ internal sealed class ViewRelay(ProtocolContext context, ReplicaLog log, Electio
     {
         // Without addresses, the membership cannot have changed.
         if (context.Options.Addresses.Count == 0 || log.IsRemoved || leadership.HasSequencer) return;
-        if (context.Now - timer.LastHeartbeat < 2 * log.LeaseTime || context.Now - _askedAt < log.LeaseTime) return;
+        var pause = log.LeaseTime + context.Grace;
+        if (context.Now - timer.LastHeartbeat < log.LeaseTime + pause || context.Now - _askedAt < pause) return;
         _askedAt = context.Now;
         context.SendToOthers(new ViewWanted(log.View.Epoch));
     }

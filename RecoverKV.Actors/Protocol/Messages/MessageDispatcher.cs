@@ -17,8 +17,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             && parts.Disconnections.IsGone(header.From.Node))
             return;
         if (!_log.HasGap) parts.Isolation.Reached();
-        if (message is Append or Forward or ReadIndexRequest or Confirm { Number: > 0 }) parts.Rest.Called();
-        else if (message is not (Heartbeat or HeartbeatAck or Confirm or ConfirmReply)) parts.Rest.Wake();
+        parts.Rest.OnMessage(message);
         if (PromiseIn(message) > _log.View.Epoch && !context.HasBug(InjectedBugs.HigherEpochIgnored))
             parts.Lease.Doubt();
         if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
@@ -50,7 +49,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.Replicate replicate:
                 if (replicate.Message is Append append)
                 {
-                    parts.Rest.Called();
+                    parts.Rest.OnMessage(append);
                     parts.Upkeep.OnOwnBatch(append.Batch);
                 }
 

@@ -32,6 +32,9 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     private (long Request, Uid Index, Epoch Epoch) _reply;
     private bool _wantsLease;
 
+    /// <summary>Whether an action waits for its confirmation.</summary>
+    public bool HasWaiting => _waiting.Count > 0;
+
     /// <summary>What a read that arrives now waits for, on a replica that serves.</summary>
     /// <param name="inSync">The uid that it waits for on an in-sync replica.</param>
     public ReadPoint PointFor(Uid inSync) => TryUseLease()
@@ -74,7 +77,7 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     public void Send()
     {
         if (_needed <= _reply.Request || !lease.Serves) return;
-        var pause = _needed <= _sent ? context.Options.HeartbeatInterval
+        var pause = _needed <= _sent ? context.Options.HeartbeatInterval + context.ResponseGrace
             : _sent > _reply.Request ? MinInterval
             : TimeSpan.Zero;
         if (context.Now - _sentAt >= pause) Request();

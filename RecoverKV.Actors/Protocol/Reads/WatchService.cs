@@ -17,6 +17,7 @@ internal sealed class WatchService(
     private readonly Dictionary<(ICaller Caller, long Id), WatchRequest> _waiting = [];
     private TimeSpan _progressAt;
     private TimeSpan _aliveAt;
+    private bool _wasResting;
 
     /// <summary>Begins a watch, now or once the writes that precede it are applied.</summary>
     public void Begin(ICaller caller, WatchRequest request)
@@ -64,9 +65,11 @@ internal sealed class WatchService(
     public void EndAll() => _watches.EndAll();
 
     /// <summary>Time has passed.</summary>
-    public void Tick()
+    public void Tick(bool isResting)
     {
-        if (lease.Serves) _aliveAt = context.Now;
+        // R18: a replica that rests serves between its rare ticks too.
+        if (lease.Serves || _wasResting) _aliveAt = context.Now;
+        _wasResting = isResting;
         if (_watches.Count == 0) return;
         // Watches outlast an ordinary election, which takes a little longer than an echo lasts.
         if (context.Now - _aliveAt > log.Patience / 2 && !context.HasBug(InjectedBugs.WatchesLeftBehind))

@@ -10,8 +10,8 @@ namespace RecoverKV.Actors.Protocol;
 /// <remarks>A tenure goes through <see cref="Lead"/>, then any number of <see cref="Suspend"/> and <see cref="Lead"/>,
 /// and ends with <see cref="Resign"/>.</remarks>
 internal sealed class Leadership(
-    ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, PeerIdentity identity,
-    ReadLease lease, ReadIndex index, Action<SequencerInput> tell)
+    ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota,
+    PeerIdentity identity, ReadLease lease, ReadIndex index, Action<SequencerInput> tell)
 {
     private readonly Dictionary<NodeId, MemberId> _followers = [];
 
@@ -172,7 +172,7 @@ internal sealed class Leadership(
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
         quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksHistory, service.IsLeaving,
-        machine.Access, log.Patience - log.LeaseTime);
+        machine.Access, context.Slack, context.Grace);
 
     // R16: a write is refused without a log entry only if a linearizable read would see the same users and roles.
     private WriteAnswer? DenialOf(WriteRequest request) =>

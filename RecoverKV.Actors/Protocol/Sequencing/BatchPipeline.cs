@@ -41,6 +41,12 @@ internal sealed class BatchPipeline(
     /// <summary>The commit point.</summary>
     public Uid Committed { get; private set; } = committed;
 
+    /// <summary>R18: whether all is committed, except for a recent entry of the lease clock in a view that may
+    /// rest.</summary>
+    public bool IsQuiet => Committed == Last
+        || (followers.Own.MayRest && Committed.Next == Last && _inFlight.TryPeek(out var only)
+            && LeaseClock.IsEntry(only.Batch.Requests[^1]) && context.Now - only.SentAt < context.ResendInterval);
+
     /// <summary>Sends as many batches as may be sent now.</summary>
     public void Send()
     {
@@ -133,7 +139,7 @@ internal sealed class BatchPipeline(
     {
         if (follower.Contiguous >= Last) return false;
         var inTransit = TimeSpan.FromMilliseconds((BytesInFlight << follower.Resends) / MinLinkRate);
-        var timeout = _options.ResendInterval + inTransit;
+        var timeout = context.ResendInterval + inTransit;
         var hasGap = follower.Highest > follower.Contiguous;
         return context.Now - follower.ResentAt >= timeout
             && context.Now - follower.ProgressAt >= (hasGap ? inTransit : timeout);

@@ -12,13 +12,15 @@ internal sealed class HeartbeatRounds(ProtocolContext context, View view, Follow
 {
     // The latest round that each member has acknowledged, which counts for the earlier ones too.
     private readonly Dictionary<MemberId, long> _acknowledged = [];
-    private TimeSpan _nextRoundAt;
+
+    /// <summary>When the next round is due.</summary>
+    public TimeSpan NextRoundAt { get; private set; }
 
     /// <summary>When a round last completed, or the view began.</summary>
     public TimeSpan QuorumAt { get; private set; } = context.Now;
 
     /// <summary>Whether it is time for the next round.</summary>
-    public bool IsRoundDue => context.Now >= _nextRoundAt;
+    public bool IsRoundDue => context.Now >= NextRoundAt;
 
     /// <summary>The latest round that has begun.</summary>
     public long Round { get; private set; }
@@ -35,7 +37,7 @@ internal sealed class HeartbeatRounds(ProtocolContext context, View view, Follow
     /// <summary>Begins a round, and returns its number.</summary>
     public long BeginRound(TimeSpan rest)
     {
-        (_nextRoundAt, IsEchoAwaited) = (context.Now + Times.Max(context.Options.HeartbeatInterval, rest), false);
+        (NextRoundAt, IsEchoAwaited) = (context.Now + Times.Max(context.Options.HeartbeatInterval, rest), false);
         // This node's replica runs on the same clock, so the sequencer takes the reading for it.
         followers.Own.AddReading(context.Now, Round, context.Options.Run, context.Now);
         return ++Round;

@@ -8,6 +8,9 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     private TimeSpan _countedTo;
     private TimeSpan _awakeUntil;
 
+    // The first round since the view began or woke.
+    private long _firstRound;
+
     public bool IsResting { get; private set; }
 
     /// <summary>A view has become active.</summary>
@@ -15,6 +18,7 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     {
         // The members outside the in-sync set get the time to be heard.
         (_countedTo, _awakeUntil) = (context.Now, context.Now + _options.ResendInterval);
+        _firstRound = view.Rounds.Round + 1;
         Send(view, isQuiet: false);
     }
 
@@ -30,12 +34,13 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
         return elapsed;
     }
 
-    /// <summary>Begins a round. The view rests if every replica has agreed in the last one.</summary>
+    /// <summary>Begins a round. The view rests if every replica agrees.</summary>
     public void Send(LedView view, bool isQuiet)
     {
         if (view.Followers.Own.MayRest) view.Followers.ForgetSilent(2 * view.SilenceLimit);
-        var rests = isQuiet && context.Now >= _awakeUntil && context.Slack == TimeSpan.Zero;
-        foreach (var follower in view.Followers.All) rests &= follower.MayRest && follower.Round == view.Rounds.Round;
+        var rests = isQuiet && context.Now >= _awakeUntil && (context.Slack == TimeSpan.Zero || context.IsLate);
+        foreach (var follower in view.Followers.All) rests &= follower.MayRest && IsPresent(view, follower);
+        if (IsResting && !rests) _firstRound = view.Rounds.Round + 1;
         if (IsResting) pace.SkipRound();
         IsResting = rests;
         view.SendHeartbeats(pace, returns, rests ? _options.RestInterval : TimeSpan.Zero);
@@ -53,5 +58,14 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     {
         if (!follower.MayRest) Wake(view);
         if (!IsResting && view.Rounds.IsEchoAwaited) Send(view, isQuiet: false);
+    }
+
+    // An overloaded node cannot acknowledge the last round in time, and needs the rest most.
+    private bool IsPresent(LedView view, FollowerProgress follower)
+    {
+        var missed = view.Rounds.Round - follower.Round;
+        var silence = missed * (IsResting ? _options.RestInterval : _options.HeartbeatInterval);
+        return missed == 0 || (follower.Round >= _firstRound && !follower.IsDisconnected
+            && silence < context.HungAfter && context.IsAlive(follower.Member.Node));
     }
 }

@@ -39,7 +39,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             var node = follower.Member.Node;
             if (!view.View.HasMember(node)) continue;
             var isFit = IsFit(view, follower, replica);
-            if (isFit && follower != view.Followers.Own
+            if (isFit && follower != view.Followers.Own && !IsExcused(view, follower)
                 && (follower.IsInSync
                     ? pace.IsSlow(node) || holdUps.IsHoldingUp(view, follower)
                     : returns.ExclusionOf(follower) != Exclusion.None))
@@ -102,7 +102,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         var own = view.Followers.Own;
         // A survey is the better judge, but takes longer.
         var inTurn = holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero;
-        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.Now < _nextHandoverAt) return false;
+        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.IsLate || context.Now < _nextHandoverAt) return false;
         var successor = view.Followers.All.ToArray()
             .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
             .Where(f => inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own))
@@ -124,7 +124,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble or slow peers keeps its role
     /// without a majority. If the others can hear it all the same, they need its silence to elect another.</summary>
     public bool ShouldKeepSilent(LedView view) =>
-        (long)((context.Now - view.Rounds.QuorumAt) / view.LeaseTime) % 6 >= 3;
+        (long)((context.Now - view.Rounds.QuorumAt - context.Grace) / view.LeaseTime) % 6 >= 3;
 
     /// <summary>Why the sequencer should step down; null if it should not.</summary>
     public string? ReasonToResign(LedView view, ReplicaStatus replica)
@@ -171,7 +171,13 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
 
     private bool IsSilent(LedView view, FollowerProgress follower) =>
         follower != view.Followers.Own
-        && (follower.HasLeft || context.Now - follower.HeardAt > view.SilenceLimit || IsStalled(view, follower));
+        && (follower.HasLeft || context.Now - follower.HeardAt > view.SilenceLimit || IsStalled(view, follower)
+            || (context.IsLate && context.Now - follower.HeardAt > _options.SilenceLimit
+                && !context.IsAlive(follower.Member.Node)));
+
+    // R18: an overload drops no member for its pace. An idle view also takes one back, because it cannot rest without.
+    private bool IsExcused(LedView view, FollowerProgress follower) => context.IsLate && !follower.IsDisconnected
+        && (follower.IsInSync || view.Followers.Own.MayRest) && context.IsAlive(follower.Member.Node);
 
     // The member responds, but its disk completes no write, so nothing is committed.
     private bool IsStalled(LedView view, FollowerProgress follower, bool hasReportedTrouble = false) =>

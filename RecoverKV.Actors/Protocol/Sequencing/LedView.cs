@@ -73,7 +73,7 @@ internal sealed class LedView
     {
         var round = Rounds.BeginRound(rest);
         // R18: without writes there is no delay to measure, and a survey would only add to an overload.
-        if (Followers.Own.MayRest && !Followers.HasLearner) pace.SkipRound();
+        if (_context.IsLate || (Followers.Own.MayRest && !Followers.HasLearner)) pace.SkipRound();
         else pace.BeginRound(this, round);
         _committedAtRounds.Enqueue(Batches.Committed);
         if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();

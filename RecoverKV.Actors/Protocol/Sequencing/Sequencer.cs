@@ -68,10 +68,16 @@ internal sealed class Sequencer
     /// <summary>The same, but members may be out of sync.</summary>
     public bool IsQuiet =>
         _active is { } view && !view.Followers.HasLearner && !view.View.IsJoint
-        && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
+        && view.Batches.IsQuiet && _queue.Count == 0 && !_replica.IsLeaving;
 
-    /// <summary>R18: whether no tick is needed for a <see cref="ProtocolOptions.RestInterval"/>.</summary>
-    public bool IsResting => _heartbeats.IsResting && IsQuiet;
+    /// <summary>R18: whether no tick is needed before <see cref="NextRoundAt"/>.</summary>
+    public bool IsResting => _heartbeats.IsResting && IsQuiet && _active!.Batches.Committed == _active.Batches.Last;
+
+    /// <summary>When the next heartbeats are due.</summary>
+    public TimeSpan NextRoundAt => _active?.Rounds.NextRoundAt ?? _context.Now;
+
+    /// <inheritdoc cref="ReplicaCore.LateTick"/>
+    public TimeSpan LateTick => _replica.Grace > TimeSpan.Zero ? _context.Options.LateTick : TimeSpan.Zero;
 
     /// <summary>Whether a full batch of writes waits for its uids.</summary>
     public bool HasBacklog =>
@@ -171,7 +177,7 @@ internal sealed class Sequencer
     /// <param name="isHeartbeatDue">Whether the host times the heartbeats. Its timer may fire a moment early.</param>
     public void Tick(TimeSpan now, bool isHeartbeatDue = false)
     {
-        (_context.Now, _context.Slack) = (now, _replica.Slack);
+        (_context.Now, _context.Slack, _context.Grace) = (now, _replica.Slack, _replica.Grace);
         if (_active is not { } view) return;
         _holdUps.Tick(view, _heartbeats.Elapse(view));
         if (!IsQuiet) _heartbeats.Wake(view);

@@ -23,6 +23,11 @@ internal sealed class Upkeep(
     /// log that has newer commands.</summary>
     public int CommonVersion => context.Nodes.Min(node => _versions.GetValueOrDefault(node, Header.ForwardVersion));
 
+    /// <summary>R18: when the client leases of a view that rests need the next tick.</summary>
+    public TimeSpan DueAt { get; private set; } = TimeSpan.MaxValue;
+
+    private TimeSpan? ClockEntryDueIn => machine.Leases.ClockEntryDueIn(context.Now, context.ResponseGrace);
+
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 
     /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
@@ -69,7 +74,7 @@ internal sealed class Upkeep(
     public void OnExcessHistory() => machine.Compaction.Halve(context.Now);
 
     /// <summary>Time has passed.</summary>
-    public void Tick()
+    public void Tick(bool isResting)
     {
         machine.Leases.Observe(context.Now);
         machine.Compaction.Sweep();
@@ -82,7 +87,18 @@ internal sealed class Upkeep(
 
         leases.ServeWaiting();
         leases.ServeRenewed();
-        ProposeClockEntry();
+        // R18: a view that may rest logs no time while all its leases are being renewed.
+        if (context.Options.RestInterval == TimeSpan.Zero || ClockEntryDueIn <= TimeSpan.Zero) ProposeClockEntry();
+        DueAt = leadership.Status is null ? TimeSpan.MaxValue : machine.Leases.Sleep(context.Now, SleepTime(isResting));
+    }
+
+    private TimeSpan SleepTime(bool isResting)
+    {
+        var shortest = context.IsLate ? context.Options.LateTick : TimeSpan.Zero;
+        if (!isResting || _clockEntry is not null) return shortest;
+        // The next heartbeat comes before this, and brings a tick.
+        var longest = context.Options.RestInterval + context.Options.HeartbeatInterval;
+        return Times.Max(shortest, Times.Min(longest, ClockEntryDueIn ?? longest));
     }
 
     private void ProposeCleanUp(SequencerOutput.Status status)

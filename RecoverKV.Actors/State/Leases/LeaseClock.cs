@@ -30,6 +30,10 @@ internal sealed class LeaseClock(LeaseTable leases)
     /// started.</summary>
     public long AfterGrant => Reading == 0 ? 0 : Reading + MaxStep;
 
+    /// <summary>Whether a request is an entry of this clock.</summary>
+    public static bool IsEntry(WriteRequest? request) =>
+        request is { Session: OwnRequests.Session, Command: AdvanceLeaseClock };
+
     /// <summary>R10: sets the reading of a checkpoint.</summary>
     public void Restore(long reading) => Reading = reading;
 

@@ -64,6 +64,17 @@ internal sealed class LeaseClockWriter(LeaseTable leases, LeaseTimes times)
         return false;
     }
 
+    /// <summary>R18: the time until the next entry is due; null if no lease would gain from one.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="grace">How much later an entry may come that only logs time.</param>
+    public TimeSpan? DueIn(TimeSpan now, TimeSpan grace)
+    {
+        if (leases.Count == 0) return null;
+        if (!_hasTakenOver || _queued.Count > 0) return TimeSpan.Zero;
+        var time = times.Counted(now);
+        return leases.Aging == 0 ? null : _recorded + TimeSpan.FromMilliseconds(IntervalAt(time)) + grace - time;
+    }
+
     /// <summary>The entry to propose, or null if none is due. Every entry of earlier views must be applied, and the
     /// previous entry must be <see cref="Committed"/> or <see cref="Lost"/>.</summary>
     /// <param name="now">The local clock.</param>
@@ -80,7 +91,7 @@ internal sealed class LeaseClockWriter(LeaseTable leases, LeaseTimes times)
             if (!ignoresAges) times.DeductAges(elapsed);
             _recorded = time;
         }
-        else if (_queued.Count == 0 && elapsed < Math.Clamp(Milliseconds(time) / 4, MinIntervalMs, MaxIntervalMs))
+        else if (_queued.Count == 0 && elapsed < IntervalAt(time))
         {
             return null;
         }
@@ -112,6 +123,8 @@ internal sealed class LeaseClockWriter(LeaseTable leases, LeaseTimes times)
         foreach (var lease in _inFlight) _queued.Enqueue(lease);
         _inFlight.Clear();
     }
+
+    private static long IntervalAt(TimeSpan time) => Math.Clamp(Milliseconds(time) / 4, MinIntervalMs, MaxIntervalMs);
 
     private static long Milliseconds(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMillisecond;
 }

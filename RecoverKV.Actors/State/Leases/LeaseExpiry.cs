@@ -73,6 +73,13 @@ internal sealed class LeaseExpiry
     public WriteRequest? NextClockEntry(TimeSpan now) =>
         _clock.Next(now, _state.HasBug(InjectedBugs.LeaseAgesIgnored)) is { } entry ? _requests.Of(entry) : null;
 
+    /// <inheritdoc cref="LeaseClockWriter.DueIn"/>
+    public TimeSpan? ClockEntryDueIn(TimeSpan now, TimeSpan grace) => _clock.DueIn(now, grace);
+
+    /// <inheritdoc cref="LeaseTimes.Sleep"/>
+    public TimeSpan Sleep(TimeSpan now, TimeSpan time) =>
+        _state.HasBug(InjectedBugs.RestNotCounted) ? now + time : _times.Sleep(now, time);
+
     /// <summary>The entry of the lease clock that was in flight is committed.</summary>
     public void ClockEntryCommitted() => _clock.Committed();
 

@@ -61,6 +61,9 @@ internal sealed class LeaseTable(int maxChanged)
 
     public int Count => _leases.Count;
 
+    /// <summary>How many of them have an age on the clock. One that is being renewed has none.</summary>
+    public int Aging { get; private set; }
+
     /// <summary>The sum of all leases' digests, which is part of the state's digest.</summary>
     public ulong Digest { get; private set; }
 
@@ -95,6 +98,7 @@ internal sealed class LeaseTable(int maxChanged)
         var lease = new Lease(record);
         _leases.Add(record.Id, lease);
         _order.Add(lease);
+        if (record.CountedFrom != 0) Aging++;
         Digest += DigestOf(record);
         return lease;
     }
@@ -103,6 +107,7 @@ internal sealed class LeaseTable(int maxChanged)
     public void CountFrom(Lease lease, long reading)
     {
         if (lease.Record.CountedFrom == reading) return;
+        Aging += reading == 0 ? -1 : lease.Record.CountedFrom == 0 ? 1 : 0;
         if (lease.Captured.Capture != _capture) lease.Captured = (_capture, lease.Record.CountedFrom);
         lease.Record = lease.Record with { CountedFrom = reading };
         Change(lease.Record.Id, lease);
@@ -113,6 +118,7 @@ internal sealed class LeaseTable(int maxChanged)
     {
         _leases.Remove(lease.Record.Id);
         _order.Remove(lease);
+        if (lease.Record.CountedFrom != 0) Aging--;
         Digest -= DigestOf(lease.Record);
         Change(lease.Record.Id, null);
     }

@@ -13,16 +13,20 @@ internal sealed class LeaseTimes(LeaseTable leases)
     // A proposed expiry can be lost in a view change.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
+    // This much of a lease is counted in short steps, so that a keep-alive which waited out a pause is in time.
+    private static readonly TimeSpan LastStretch = TimeSpan.FromMilliseconds(500);
+
     private readonly PriorityQueue<Lease, TimeSpan> _ends = new();
     private TimeSpan _seen;
     private TimeSpan _time;
+    private TimeSpan _sleepsUntil = TimeSpan.MinValue;
 
     /// <summary>From now on this node counts, and no other one does. Each lease has its full time to live until
     /// <see cref="DeductAges"/> is called.</summary>
     /// <param name="from">The time from which no earlier sequencer can acknowledge a keep-alive.</param>
     public void Begin(TimeSpan from)
     {
-        (_seen, _time) = (from, TimeSpan.Zero);
+        (_seen, _time, _sleepsUntil) = (from, TimeSpan.Zero, from);
         foreach (var lease in leases.All) Renew(lease);
         Continue();
     }
@@ -52,6 +56,21 @@ internal sealed class LeaseTimes(LeaseTable leases)
         return _time;
     }
 
+    /// <summary>R18: plans a time without clock readings, which therefore is no pause. Returns its end, which is
+    /// earlier if a lease is about to expire.</summary>
+    public TimeSpan Sleep(TimeSpan now, TimeSpan time)
+    {
+        Advance(now);
+        while (time > TimeSpan.Zero && _ends.TryPeek(out var lease, out var ends) && ends - _time - LastStretch < time)
+        {
+            if (leases.Find(lease.Record.Id) != lease) _ends.Dequeue();
+            else if (lease.Ends > ends) _ends.DequeueEnqueue(lease, lease.Ends);
+            else time = ends - _time - LastStretch;
+        }
+
+        return _sleepsUntil = now + time;
+    }
+
     /// <summary>Continues counting in a new view. Expiries that were proposed earlier may be lost.</summary>
     public void Continue()
     {
@@ -63,6 +82,7 @@ internal sealed class LeaseTimes(LeaseTable leases)
     public void Granted(TimeSpan now, Lease lease)
     {
         Advance(now);
+        _sleepsUntil = now;
         Renew(lease);
         _ends.Enqueue(lease, lease.Ends);
         // Removed leases stay queued until their expiry time, and pile up if keys with a TTL are often overwritten.
@@ -126,6 +146,7 @@ internal sealed class LeaseTimes(LeaseTable leases)
     {
         if (now <= _seen) return;
         var step = now - _seen;
-        (_seen, _time) = (now, _time + (step < MaxStep ? step : MaxStep));
+        var longest = _sleepsUntil > _seen ? _sleepsUntil - _seen + MaxStep : MaxStep;
+        (_seen, _time) = (now, _time + (step < longest ? step : longest));
     }
 }

@@ -1,25 +1,28 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Configuration;
 using Akka.Dispatch;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
 /// Gives a dispatcher a dedicated thread, for actors that block on the disk. The configuration names this type. The
 /// thread sleeps as soon as it is idle, whereas Akka's pools spin first, which under light load costs more than the
-/// work.
+/// work. With <c>borrows-thread</c>, the dispatcher has a thread only while it has work, because a node may have
+/// hundreds of key spaces that write now and then.
 /// </summary>
 internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
-    public override ExecutorService Produce(string id) => new DiskThread(id);
+    public override ExecutorService Produce(string id) => new DiskThread(id, Config.GetBoolean("borrows-thread"));
 
     [SuppressMessage("Design", "CA1001", Justification = "Another thread may set the event after the shutdown.")]
-    private sealed class DiskThread(string id) : ExecutorService(id)
+    private sealed class DiskThread(string id, bool borrows) : ExecutorService(id)
     {
-        // The thread ends after this time without work, so that an idle key space has none.
+        // The thread ends after this time without work.
         private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
+        private static readonly SpareThreads Shared = new("RecoverKV disk", maxSpare: 32, IdleTime);
 
         private readonly Queue<IRunnable> _work = new();
 
@@ -32,7 +35,8 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
             lock (_work)
             {
                 if (_isShutDown) throw new RejectedExecutionException($"{Id} is shut down");
-                if (!_hasThread) new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart();
+                if (!_hasThread && borrows) Shared.Run(Work);
+                else if (!_hasThread) new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart();
                 _hasThread = true;
                 _work.Enqueue(run);
                 if (!_isWaiting) return;
@@ -56,7 +60,7 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
         // Null when the thread should end.
         private IRunnable? Next()
         {
-            for (var mayWait = true; ; mayWait = _wake.WaitOne(IdleTime))
+            for (var mayWait = !borrows; ; mayWait = _wake.WaitOne(IdleTime))
             {
                 lock (_work)
                 {

@@ -51,6 +51,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             _calls.ServeAsync)
         {
             Disconnected = Disconnected,
+            FellSilent = CheckPeers,
         });
         Catalogue.Changed += _wakeup.Signal;
         _running = Task.Run(() => Task.WhenAll(RunAsync(_stop.Token), Sweeper.RunAsync(_stop.Token)));
@@ -208,6 +209,11 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     private void Disconnected(string peer)
     {
         foreach (var runner in Runners) runner.Replica?.Node.Disconnected(peer);
+    }
+
+    private void CheckPeers()
+    {
+        foreach (var runner in Runners) runner.Replica?.Node.CheckPeers();
     }
 
     // Tells what is kept before the default space has started. It changes no file, and the real load logs any damage.

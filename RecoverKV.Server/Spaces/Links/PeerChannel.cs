@@ -10,7 +10,7 @@ namespace RecoverKV.Server.Spaces.Links;
 /// <summary>The first byte of a frame on a connection with <see cref="Role.Spaces"/>.</summary>
 internal enum FrameKind : byte
 {
-    /// <summary>A sign of life, in either direction.</summary>
+    /// <summary>A sign of life, in either direction. An answer may add the lateness in ms (2 bytes).</summary>
     Ping = 0,
 
     /// <summary>The id of a space (16 bytes), the length of a manifest (1), the manifest, and a peer message.</summary>
@@ -43,6 +43,9 @@ internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>
     private bool _isClosed;
 
     public static byte[] Ping { get; } = [(byte)FrameKind.Ping];
+
+    /// <summary>Takes each answer to a ping.</summary>
+    public Action<byte[]>? Answered { get; init; }
 
     public bool IsConnected => _link is not null;
 
@@ -97,6 +100,7 @@ internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>
     void ILinkListener.Received(byte[] frame)
     {
         Volatile.Write(ref _heardAt, Environment.TickCount64);
+        if (frame is [(byte)FrameKind.Ping, ..]) Answered?.Invoke(frame);
         if (frame is not ({ Length: >= CallHeader } and [(byte)FrameKind.Call, ..])) return;
         var number = BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1));
         lock (_gate) _calls.GetValueOrDefault(number)?.TrySetResult(frame);

@@ -18,7 +18,7 @@ namespace RecoverKV.Server.Spaces.Links;
 internal sealed class SpaceLinks : IDisposable
 {
     private const int Small = 4096;
-    private const long Silence = 15_000;
+    private const long Silence = 15_000, AnswerPause = 500;
 
     private readonly ConcurrentDictionary<(Member Peer, Guid Lane), PeerChannel> _channels = [];
     private readonly ConcurrentDictionary<Incoming, bool> _incoming = [];
@@ -42,11 +42,17 @@ internal sealed class SpaceLinks : IDisposable
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
         _delays = context.Delays;
+        Liveness = new(context.Settings.Self.Node, SpaceQueue.Shared.Waits, static () => Environment.TickCount64);
         _sweeps = NodeThreads.Time.CreateTimer(_ => Sweep(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
 
     /// <summary>Called when the last connection with a node has ended. It must not block.</summary>
     public required Action<string> Disconnected { get; init; }
+
+    /// <summary>Called when a node has stopped answering. It must not block.</summary>
+    public required Action FellSilent { get; init; }
+
+    public NodeLiveness Liveness { get; }
 
     private static Guid SharedLane => Guid.Empty;
 
@@ -112,10 +118,13 @@ internal sealed class SpaceLinks : IDisposable
     }
 
     private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) =>
-        _channels.GetValueOrDefault((to, lane)) ?? _channels.GetOrAdd((to, lane), NewChannel(to, maxBytes));
+        _channels.GetValueOrDefault((to, lane)) ?? _channels.GetOrAdd((to, lane), NewChannel(to, lane, maxBytes));
 
-    private PeerChannel NewChannel(Member to, long maxBytes) =>
-        new(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes, () => Ended(to.Node.Name));
+    private PeerChannel NewChannel(Member to, Guid lane, long maxBytes) =>
+        new(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes, () => Ended(to.Node.Name))
+        {
+            Answered = lane == SharedLane ? answer => Liveness.Heard(to.Node, answer) : null,
+        };
 
     private void OpenKept(string? only = null, bool isUp = false)
     {
@@ -142,7 +151,8 @@ internal sealed class SpaceLinks : IDisposable
     private void Sweep()
     {
         OpenKept();
-        var (now, extra) = (Environment.TickCount64, (long)_delays.Longest.TotalMilliseconds);
+        if (Liveness.Sweep()) FellSilent();
+        var (now, extra) = (Environment.TickCount64, (long)_delays.Longest.TotalMilliseconds + 2 * Liveness.Own);
         foreach (var (key, channel) in _channels)
         {
             if (!channel.Sweep(now, extra) && _channels.TryRemove(key, out _)) channel.Close();
@@ -160,7 +170,7 @@ internal sealed class SpaceLinks : IDisposable
 
         public string From => from;
 
-        public long AnsweredAt { get; private set; } = Environment.TickCount64;
+        public long AnsweredAt { get; private set; } = Environment.TickCount64 - AnswerPause;
 
         public void Received(byte[] frame)
         {
@@ -172,9 +182,9 @@ internal sealed class SpaceLinks : IDisposable
         // Any traffic gets a sign of life, because a ping may wait behind large frames.
         public void StillComing()
         {
-            if (Environment.TickCount64 - AnsweredAt < 500) return;
+            if (Environment.TickCount64 - AnsweredAt < AnswerPause) return;
             AnsweredAt = Environment.TickCount64;
-            link.Write(PeerChannel.Ping);
+            link.Write(links.Liveness.Answer());
         }
 
         public void Ended()

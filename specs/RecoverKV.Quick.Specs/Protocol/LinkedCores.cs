@@ -66,6 +66,9 @@ internal sealed partial class LinkedCores
     /// <summary>Whether a node's process is paused now. Its messages wait for it.</summary>
     public Func<int, bool> IsPaused { get; set; } = _ => false;
 
+    /// <summary>Whether a node's host ticks it now.</summary>
+    public Func<int, bool> Ticks { get; set; } = _ => true;
+
     /// <summary>The milliseconds since the start.</summary>
     public int Time { get; private set; }
 
@@ -218,7 +221,7 @@ internal sealed partial class LinkedCores
         kit.Later(10);
         if (IsPaused(node)) return;
         Sync(node);
-        CarryOut(node, kit.Tick());
+        if (Ticks(node)) CarryOut(node, kit.Tick());
         if (_keepsWriting && Time % 100 == 0 && kit.Core.IsSequencer)
             CarryOut(node, kit.Submit(Ann, NextWrite("load")));
     }

@@ -25,10 +25,11 @@ internal sealed class DrillRun(SimulatedCluster cluster)
     {
         var random = new Prng(run.Seed ^ 0xCA13);
         var delay = TimeSpan.FromMilliseconds(random.OneOf(0.2, 2, 10, 20));
+        var isIdle = IsIdle(run);
         return run with
         {
             Nodes = Math.Max(run.Nodes, 3),
-            Clients = random.Between(0, 2),
+            Clients = isIdle ? 0 : random.Between(0, 2),
             Think = TimeSpan.FromMilliseconds(100),
             Padding = 0,
             Faults = Faults.None,
@@ -52,7 +53,7 @@ internal sealed class DrillRun(SimulatedCluster cluster)
                 Seed = 0,
                 ShortLease = TimeSpan.FromMilliseconds(100),
                 DropAfter = TimeSpan.FromMilliseconds(100),
-                RestInterval = TimeSpan.FromSeconds(run.Drill == Drill.Rivals ? 0 : random.OneOf(0, 2)),
+                RestInterval = TimeSpan.FromSeconds(isIdle ? 2 : run.Drill == Drill.Rivals ? 0 : random.OneOf(0, 2)),
                 RestAfter = TimeSpan.FromMilliseconds(300),
             },
         };
@@ -68,7 +69,7 @@ internal sealed class DrillRun(SimulatedCluster cluster)
                 throw new ViolationException("Liveness", "a calm cluster does not start");
         }
 
-        foreach (var client in cluster.Clients) client.Start();
+        foreach (var client in IsIdle(cluster.Scenario) ? [] : cluster.Clients) client.Start();
         cluster.RunFor(_options.Lease * _random.Between(0.5, 1.5));
         cluster.Trace.Add(cluster.Scheduler.Now, "drill", "", "", $"{cluster.Scenario.Drill}");
         switch (cluster.Scenario.Drill)
@@ -77,8 +78,12 @@ internal sealed class DrillRun(SimulatedCluster cluster)
             case Drill.Rivals: Rivals(); break;
             case Drill.BadLink: BadLink(); break;
             case Drill.Resets: Resets(); break;
+            case Drill.Overload: Overload(); break;
+            case Drill.Hang: Hang(); break;
         }
     }
+
+    private static bool IsIdle(Scenario run) => run.Drill is Drill.Overload or Drill.Hang;
 
     private void Crash()
     {
@@ -123,6 +128,35 @@ internal sealed class DrillRun(SimulatedCluster cluster)
             if (elections > (cluster.HasSlowHandover && outage > TimeSpan.Zero ? 2 : 1))
                 throw new ViolationException("Resets cause no stream of elections", $"{elections} in {resets} resets");
         }
+    }
+
+    private void Overload()
+    {
+        RestsWithin(2 * _options.Lease);
+        var (epoch, lateness) = (cluster.HighestPromise, cluster.Lateness = _random.Milliseconds(150, 1000));
+        foreach (var node in cluster.Nodes) cluster.Network.Degrade(node.Index, lateness * _random.Between(0.5, 1), 0);
+        ServesWithin(12 * lateness, "An overloaded view serves");
+        RestsWithin(_options.Lease + 16 * lateness);
+        if (cluster.HighestPromise != epoch)
+            throw new ViolationException("Lateness causes no election", $"one at a lateness of {lateness}");
+    }
+
+    private void Hang()
+    {
+        RestsWithin(2 * _options.Lease);
+        var victim = cluster.Hung = _random.Chance(0.5) ? Sequencer : _random.Pick(Followers);
+        var epoch = cluster.HighestPromise;
+        victim.Pause(60 * _options.Lease);
+        cluster.RunFor(3 * _options.RestInterval);
+        if (cluster.HighestPromise != epoch || !cluster.Nodes.All(node => node.Core!.IsResting))
+            throw new ViolationException("A live node wakes nobody", $"the silence of {victim.Id} has");
+        ServesWithin(1.5 * _options.Lease + 14 * RoundTrip, "A call finds a hung replica");
+    }
+
+    private void RestsWithin(TimeSpan bound)
+    {
+        for (var end = cluster.Scheduler.Now + bound; !cluster.Nodes.All(n => n.Core!.IsResting); cluster.RunFor(Slice))
+            if (cluster.Scheduler.Now > end) throw new ViolationException("An idle view rests", $"not after {bound}");
     }
 
     // Lets the time pass, and counts the changes of the sequencer.

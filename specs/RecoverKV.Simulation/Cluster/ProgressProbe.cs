@@ -36,6 +36,8 @@ internal sealed class ProgressProbe(SimulatedCluster cluster, Prng random) : Sim
         {
             Request = WriteRequestCodec.Create(0, (long)(random.Next() >> 1) | 1, 0, []),
         };
+        foreach (var node in readers.Where(node => node.Core?.Options.Liveness is not null))
+            node.Input(core => core.SequencerSought(node.Clock));
         var isWrite = operation.Request is not null;
         foreach (var node in isWrite ? cluster.Nodes.Where(node => node.Sequencer is not null) : readers)
         {

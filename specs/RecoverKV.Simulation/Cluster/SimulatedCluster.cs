@@ -63,6 +63,12 @@ internal sealed class SimulatedCluster
     /// <summary>The node that is slow while all else is healthy, and since when; null at other times.</summary>
     public (SimulatedNode Node, TimeSpan Since)? OnlyFault { get; set; }
 
+    /// <summary>R18: the node whose links stay alive while its replica is paused.</summary>
+    public SimulatedNode? Hung { get; set; }
+
+    /// <summary>R18: the lateness that all nodes report.</summary>
+    public TimeSpan Lateness { get; set; }
+
     public SimulatedClient[] Clients { get; }
 
     /// <summary>Each has a principal object of its own, by which the sequencer's node finds it.</summary>

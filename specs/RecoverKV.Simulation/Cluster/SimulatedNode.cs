@@ -156,6 +156,8 @@ internal sealed class SimulatedNode
         IgnoresConfirm = _cluster.Scenario.HasOlderNodes && _traits.Chance(0.6);
         if (_cluster.Scenario.HasOlderNodes && _random.Chance(0.5))
             options = options with { ShortLease = default, DropAfter = default, RestInterval = default };
+        if (options.RestInterval > TimeSpan.Zero)
+            options = options with { Liveness = new SimulatedLiveness(_cluster, this) };
         var saved = Disk.Saved;
         Appended = Disk.ImageOf(Disk.Facts.Count);
         var state = ReplicaCore.NewState(options);

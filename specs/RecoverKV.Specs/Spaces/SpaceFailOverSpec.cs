@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Client;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Server.Spaces.Hosting;
 
@@ -53,6 +54,23 @@ public sealed class SpaceFailOverSpec
 
         await client.PutAsync("k", "v");
         Assert.Equal(2, InSyncAt(pool, nodes[1]));
+    }
+
+    [Fact]
+    public async Task A_space_rests_with_a_watch_and_a_lease_and_still_reports_an_expiry()
+    {
+        await using var pool = await TestPool.StartAsync(3, 0, "");
+        var client = await pool.CreateAsync("a");
+        await using var lease = await client.GrantLeaseAsync(TimeSpan.FromMinutes(10));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await using var events = client.WatchAsync(KeyRange.All, new() { Progress = true }, limit.Token)
+            .GetAsyncEnumerator(limit.Token);
+        Assert.True(await events.MoveNextAsync());
+        await UntilRestingAsync(pool);
+
+        await client.PutAsync("k", "v", new PutOptions { TimeToLive = TimeSpan.FromSeconds(5) });
+
+        while (events.Current.Kind != WatchEventKind.Delete) Assert.True(await events.MoveNextAsync());
     }
 
     private static SpaceHost HostOf(TestPool pool, string node) => pool[node].Server.Spaces.Host;
