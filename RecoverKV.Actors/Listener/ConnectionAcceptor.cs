@@ -70,6 +70,7 @@ internal sealed class ConnectionAcceptor(
         {
             if (await SpeaksTlsAsync(socket, stream, limit).ConfigureAwait(false))
             {
+                if (stream is NetworkStream) await HandshakeQueue.WaitForPoolAsync(limit).ConfigureAwait(false);
                 secured = await SecureAsync(socket, stream, limit).ConfigureAwait(false);
                 if (secured is null) return null;
                 stream = secured.Stream;

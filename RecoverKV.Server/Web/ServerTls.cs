@@ -42,8 +42,9 @@ internal static class ServerTls
             });
         }
 
-        ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
+        async ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
         {
+            await HandshakeQueue.WaitForPoolAsync(handshake.CancellationToken);
             var current = credentials.Current;
             var options = current.ServerOptions((_, certificate, chain, _) =>
             {
@@ -58,7 +59,7 @@ internal static class ServerTls
             });
             if (!credentials.Settings.ChecksClients)
                 (options.ClientCertificateRequired, options.RemoteCertificateValidationCallback) = (false, null);
-            return ValueTask.FromResult(options);
+            return options;
         }
     }
 }
