@@ -85,7 +85,7 @@ public sealed record ProtocolOptions
 
     /// <summary>R18: the longest time between ticks, and so between heartbeats, while nodes are late. It keeps a
     /// replica in service that does not know of their lateness.</summary>
-    internal TimeSpan LateTick => Lease / 4;
+    internal TimeSpan LateTick => Times.Min(Lease / 4, 2.5 * HeartbeatInterval);
 
     /// <summary>R18: bounds the campaigns of a node's replicas; null for no bound.</summary>
     internal Elections.ICampaignLimit? Campaigns { get; init; }

@@ -69,6 +69,10 @@ public sealed class RestSpec
     }
 
     [Fact]
+    public void A_long_lease_time_does_not_stop_the_ticks_of_a_late_node() =>
+        Assert.Equal(Ms(250), (_cluster[1].Core.Options with { Lease = TimeSpan.FromMinutes(30) }).LateTick);
+
+    [Fact]
     public void A_campaign_waits_for_a_place()
     {
         _cluster.CutOff.Add(1);
