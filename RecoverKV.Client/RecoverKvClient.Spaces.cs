@@ -9,6 +9,9 @@ public sealed partial class RecoverKvClient
 {
     internal string Space => _options.Space ?? SpaceName.Default;
 
+    /// <summary>What a suggested command needs to reach that space.</summary>
+    internal string SpaceArgument => Space == SpaceName.Default ? "" : $" --space {Space}";
+
     /// <summary>Creates a key space, and waits until it accepts writes. Connect to it with
     /// <see cref="RecoverKvClientOptions.Space"/>.</summary>
     /// <param name="name">1 to 63 lower-case letters, digits and inner hyphens.</param>
@@ -118,7 +121,8 @@ public sealed partial class RecoverKvClient
         string name, string confirmation, CancellationToken cancellationToken = default) =>
         await SendAsync(NewDeletion(name, confirmation), cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Deletes a key space without keeping its data, or erases data that is kept. Its archive stays.</summary>
+    /// <summary>Deletes a key space without keeping its data, or erases data that is kept. Its archive stays, and
+    /// a node that is down keeps its copy until it returns.</summary>
     /// <param name="name">The space.</param>
     /// <param name="confirmation">Its name again.</param>
     /// <param name="cluster">The <see cref="SpaceInfo.Cluster"/> of the store, if the name has several.</param>

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>The key space that a replica belongs to.</summary>
@@ -13,6 +15,8 @@ public sealed partial record NodeSettings
 
     /// <summary>Whether the default space has whatever memory the other spaces leave.</summary>
     internal bool HasAutoQuota { get; private init; }
+
+    internal Remedies Remedies => Protocol.Remedies;
 
     /// <summary>The settings of this node's replica of a key space. Its buffers, history and journal are those of a
     /// node whose memory limit yields its quota.</summary>
@@ -50,6 +54,7 @@ public sealed partial record NodeSettings
                 Addresses = members.ToDictionary(member => member.Node, member => member.Endpoint),
                 IsJoining = isJoining,
                 HostFindsPeers = true,
+                Remedies = Remedies.OfSpace(name),
                 IdleRoundsPerSlice = 50,
                 RestInterval = 20 * Protocol.HeartbeatInterval,
                 MemoryQuota = quota,

@@ -12,7 +12,11 @@ internal sealed class RequestRefusal(WriteStatus write, ReadStatus read, WatchSt
         new(WriteStatus.OtherStore, ReadStatus.OtherStore, WatchStatus.OtherStore);
 
     public static readonly RequestRefusal Busy =
-        new(WriteStatus.Busy, ReadStatus.Busy, WatchStatus.Busy, "the key space is busy, or has reached a rate limit");
+        new(WriteStatus.Busy, ReadStatus.Busy, WatchStatus.Busy, "the key space is busy");
+
+    public static readonly RequestRefusal Limited = new(
+        WriteStatus.Busy, ReadStatus.Busy, WatchStatus.Busy,
+        "the key space is busy, or has reached a rate limit, which `recoverkv space set` changes");
 
     /// <summary>The reply; null for a request whose reply has no such status.</summary>
     public IClientMessage? To(object request, ClusterView? view = null) => request switch

@@ -106,8 +106,8 @@ internal sealed class SpaceAdmission(
         };
     }
 
-    private static void Refuse((object Request, IActorRef Sender) waiting) =>
-        waiting.Sender.Tell(RequestRefusal.Busy.To(waiting.Request));
+    private void Refuse((object Request, IActorRef Sender) waiting) => waiting.Sender.Tell(
+        (space.Limits == default ? RequestRefusal.Busy : RequestRefusal.Limited).To(waiting.Request));
 
     private void See(Principal principal)
     {

@@ -19,6 +19,9 @@ internal interface ISpaceRouter
     /// <summary>Whether the pool has any such space.</summary>
     bool HasSpaces { get; }
 
+    /// <inheritdoc cref="NodeFigures.PoolFaults"/>
+    IReadOnlyList<PoolFault>? Faults { get; }
+
     /// <summary>How far the node's replicas are, given the state and the id of the default space.</summary>
     RebuildState Rebuild(KeyValueState state, Guid cluster);
 

@@ -17,15 +17,17 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
     // An election takes about one lease time, so a missing quorum is reported only after a few.
     private const int ReportAfterLeases = 4;
 
-    private const string RescueHint =
-        "If too few nodes are left, `recoverkv rescue` creates a new cluster from the best data directory, even a "
-        + "damaged one";
-
     private (string Text, Epoch View)? _otherHistory, _digestsDiffer, _lostWrites, _noQuorum;
     private (TimeSpan DueAt, string? Logged)? _warning;
 
     /// <summary>How this replica's data disagrees with that of others; null if it is not known to.</summary>
     public string? Disagreement => Current(_otherHistory) ?? Current(_digestsDiffer);
+
+    private Remedies Remedies => context.Options.Remedies;
+
+    private string RescueHint =>
+        $"If too few nodes are left, {Remedies.Rescue} creates a new cluster from the best data directory, even a "
+        + "damaged one";
 
     /// <summary>Which lost data prevents an election; null if none is known to.</summary>
     /// <param name="hasLostData">Whether this replica has no view because it lost its data.</param>
@@ -93,8 +95,9 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
             ref _lostWrites, LogEvents.CommittedWritesMissing,
             $"no sequencer can be elected: writes up to uid {campaign.Committed} were committed, but "
             + $"{string.Join(", ", members)}. Such a data directory is an older copy or has lost files. Restore the "
-            + "missing files, or start the other nodes. Otherwise, `recoverkv dump --stale --node NODE` saves the data "
-            + "of a node, and `recoverkv rescue` creates a new cluster from the best data directory");
+            + "missing files, or start the other nodes. Otherwise, `recoverkv dump --stale --node NODE"
+            + $"{Remedies.SpaceArgument}` saves the data of a node, and {Remedies.Rescue} creates a new cluster from "
+            + "the best data directory");
     }
 
     /// <summary>R11: a peer has a different view for the same epoch.</summary>
@@ -102,7 +105,7 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
         ref _otherHistory, LogEvents.HistoriesDiffer,
         $"{peer.Node} and this node have different writes for epoch {epoch}: a majority of the data directories was "
         + $"replaced by older copies. This node has uids up to {log.Contiguous}. Save the data of both with `recoverkv "
-        + "dump --stale --node NODE` before you make either one start over");
+        + $"dump --stale --node NODE{Remedies.SpaceArgument}` before you make either one start over");
 
     /// <summary>R11: the replicas' digests differ, and no majority agrees.</summary>
     public void NoteDigestsDiffer(string text)

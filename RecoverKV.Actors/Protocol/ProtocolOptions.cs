@@ -204,6 +204,8 @@ public sealed record ProtocolOptions
     /// a wrong one cuts no node off.</summary>
     internal bool HostFindsPeers { get; init; }
 
+    internal Remedies Remedies { get; init; } = Remedies.OfCluster;
+
     /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
     internal int IdleRoundsPerSlice { get; init; } = 1;
 

@@ -114,7 +114,8 @@ internal sealed class Checkpointer(
         }
 
         if (core.TakesState)
-            Answer(_asking, false, "this replica is still receiving its state from a peer; see `recoverkv status`");
+            Answer(_asking, false, "this replica is still receiving its state from a peer; see "
+                + $"`recoverkv status{core.Options.Remedies.SpaceArgument}`");
         if (_current is not null)
         {
             if (_isBlocked) Resume(now);
@@ -318,7 +319,8 @@ internal sealed class Checkpointer(
         _current = core.Checkpoints.Begin();
         if (_current is null)
         {
-            Answer(_asking, false, "this replica cannot trust the data on its disk; see `recoverkv status`");
+            Answer(_asking, false, "this replica cannot trust the data on its disk; see "
+                + $"`recoverkv status{core.Options.Remedies.SpaceArgument}`");
             return;
         }
 

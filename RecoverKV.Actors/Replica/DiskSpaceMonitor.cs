@@ -65,7 +65,8 @@ internal sealed class DiskSpaceMonitor(
             core.DiskLost(
                 now,
                 $"{file} was deleted or replaced while the node was running; all keys are still in memory (save them "
-                + $"with `recoverkv dump --stale --node {core.Options.Self.Node}`)");
+                + $"with `recoverkv dump --stale --node {core.Options.Self.Node}"
+                + $"{core.Options.Remedies.SpaceArgument}`)");
             return;
         }
 

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
 
 namespace RecoverKV.Actors.Replica;
 
@@ -36,7 +37,7 @@ internal sealed class JournalReplay(DataFolder folder)
         return $"{folder.Journal} ends at event {_end}, but it had reached event {had}: {JournalFile.Name}-wal was "
             + "deleted, or the journal was replaced by an older copy. This node stays out of service until its peers "
             + "can repair it. If they cannot, restore the lost files, or create a new cluster from the remaining data "
-            + "(`recoverkv rescue`)"
+            + $"({DirectoryRemedies.Of(folder.Journal).Rescue})"
             + (isWhole
                 ? $", or accept the loss by deleting {JournalCount.Name} and {CheckpointFile.Name} on each node"
                 : "");

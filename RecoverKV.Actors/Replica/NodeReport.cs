@@ -109,6 +109,7 @@ internal sealed class NodeReport(
         ConsoleUrl = host.ConsoleUrl,
         Archive = host.Space.Archive,
         HasSpaces = host.Spaces?.HasSpaces == true,
+        PoolFaults = host.Spaces?.Faults,
         Rebuild = host.Spaces?.Rebuild(core.State, core.Cluster) ?? RebuildState.Unknown,
     };
 

@@ -56,6 +56,10 @@ internal sealed record NodeFigures
     /// <summary>Whether its pool has key spaces besides the default one.</summary>
     public bool HasSpaces { get; init; }
 
+    /// <summary>What its latest survey of the pool has found, without the names of spaces; null if it has no recent
+    /// one. Only the sequencer of the default space makes surveys.</summary>
+    public IReadOnlyList<PoolFault>? PoolFaults { get; init; }
+
     /// <summary>How far its replicas of those spaces are.</summary>
     public RebuildState Rebuild { get; init; }
 

@@ -43,6 +43,10 @@ internal enum PoolAction
     /// <summary>Asks what <see cref="PoolCommand.Planned"/> would do, and is refused if that would be. A sequencer of
     /// 0.4.0 ignores <see cref="PoolCommand.Store"/>, so this is also refused while a node runs that release.</summary>
     Plan = 19,
+
+    /// <summary>Asks which copies of a store remain after its erasure, or would remain in a dry run.
+    /// <see cref="PoolCommand.Nodes"/> had its replicas.</summary>
+    FindCopies = 20,
 }
 
 /// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
@@ -99,8 +103,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     public long FileBytes { get; init; }
 
     /// <summary>Whether it changes nothing.</summary>
-    internal bool IsQuery =>
-        IsDryRun || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop or PoolAction.Plan;
+    internal bool IsQuery => IsDryRun
+        || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop or PoolAction.Plan
+            or PoolAction.FindCopies;
 }
 
 /// <summary>The numbers are part of the wire format.</summary>
@@ -126,6 +131,9 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
     public IReadOnlyList<SpaceInfo>? Spaces { get; init; }
 
     public IReadOnlyList<PoolNodeInfo>? Nodes { get; init; }
+
+    /// <summary>For a list; null from a sequencer of 0.5.0.</summary>
+    public IReadOnlyList<PoolFault>? Faults { get; init; }
 
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
 

@@ -66,6 +66,10 @@ public sealed class SpaceInfo
     /// <summary>Whether its sequencer reports that the archive has no restorable point in the last minute.</summary>
     public bool IsArchiveBehind { get; init; }
 
+    /// <summary>Whether it refuses writes that add data, or is about to. A replica's
+    /// <see cref="SpaceReplicaInfo.Problem"/> says why.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>How many fewer replicas serve than it should have.</summary>
     public int MissingReplicas => Math.Max(0, (Options.Replicas ?? 0) - Replicas.Count(replica => replica.IsServing));
 

@@ -343,6 +343,9 @@ internal static class HelpTopics
 
             Notes below the table show a node's progress or problem. A second table shows the pool, with any spares. The
             output leaves out columns to fit a width of 80; --json has all fields.
+
+            The last lines give the health of all nodes and key spaces, with the reasons. The exit code does not depend
+            on it.
             """,
             "recoverkv status",
             "recoverkv status --json",

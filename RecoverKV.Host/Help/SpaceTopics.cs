@@ -71,7 +71,7 @@ internal static class SpaceTopics
             "recoverkv pool list"),
         "pool list" => new(
             """
-            A replica reserves the quota of its space, and 4MiB more.
+            A replica reserves the quota of its space, and 4MiB more. The last lines give the health, as in `status`.
             """,
             "recoverkv pool list"),
         "pool ok-to-stop" => new(

@@ -78,7 +78,8 @@ internal static class StateParts
         var nodes = isStale ? [] : (await client.LedStatusAsync(cancellation)).Nodes;
         var needed = isStale ? 0 : (await ConfirmedSequencerAsync(client, nodes, cancellation))?.AppliedUid
             ?? throw new NotDoneException(
-                "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
+                $"The cluster has no sequencer (leader); check `recoverkv status{client.SpaceArgument}` and try "
+                + "again.");
         string[] givers = node is not null ? [node]
             : [.. nodes.Where(n => n.Mode == NodeMode.Alive).OrderBy(n => n.IsSequencer).Select(n => n.Node)];
         NotDoneException? refusal = null;
@@ -104,7 +105,8 @@ internal static class StateParts
             }
         }
 
-        throw refusal ?? new NotDoneException("No node is ALIVE; check `recoverkv status` and try again.");
+        throw refusal
+            ?? new NotDoneException($"No node is ALIVE; check `recoverkv status{client.SpaceArgument}` and try again.");
     }
 
     // A sequencer that has been replaced may not know it yet.

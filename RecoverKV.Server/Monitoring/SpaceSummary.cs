@@ -4,10 +4,12 @@ namespace RecoverKV.Server.Monitoring;
 
 /// <summary>What <c>status</c> says about key spaces.</summary>
 /// <param name="Shown">The space whose nodes it shows; null if none was named.</param>
-/// <param name="All">The spaces of the pool; empty if they are not known.</param>
-internal sealed record SpaceSummary(string? Shown, IReadOnlyList<SpaceInfo> All)
+/// <param name="List">The pool's list; null if it is not known.</param>
+internal sealed record SpaceSummary(string? Shown, PoolResult? List = null)
 {
     private const int MaxNames = 5;
+
+    public IReadOnlyList<SpaceInfo> All => List?.Spaces ?? [];
 
     /// <summary>Adds the summary to the table of nodes.</summary>
     public string AddTo(string table)
@@ -23,8 +25,9 @@ internal sealed record SpaceSummary(string? Shown, IReadOnlyList<SpaceInfo> All)
 
     /// <summary>The display name of the state.</summary>
     public static string Condition(SpaceInfo space) => space.IsOrphaned ? "orphaned"
-        : space is { State: SpaceState.Moving, MissingReplicas: > 0 } ? "moving+degraded"
-        : Name(space.State);
+        : space is { State: SpaceState.Ready, IsFull: true } ? "full"
+        : Name(space.State) + (space is { State: SpaceState.Moving, MissingReplicas: > 0 } ? "+degraded" : "")
+            + (space.IsFull ? "+full" : "");
 
     private static string Describe(IGrouping<string, SpaceInfo> spaces)
     {

@@ -18,6 +18,7 @@ internal static class StatusJson
         ["pool"] = ArrayOf(overview.Pool, Fields),
         ["takesWrites"] = overview.TakesWrites,
         ["readsByMajority"] = overview.ReadsByMajority,
+        ["health"] = Fields(Health.Of(overview, spaces?.List)),
     });
 
     /// <summary>The output of <c>status NODE</c>.</summary>
@@ -49,6 +50,7 @@ internal static class StatusJson
                 ["isOrphaned"] = space.IsOrphaned,
                 ["missingReplicas"] = space.MissingReplicas,
                 ["isArchiveBehind"] = space.IsArchiveBehind,
+                ["isFull"] = space.IsFull,
             });
         }
 
@@ -57,6 +59,12 @@ internal static class StatusJson
 
     private static JsonArray ArrayOf<T>(IEnumerable<T> items, Func<T, JsonObject> fields) =>
         new([.. items.Select(fields)]);
+
+    private static JsonObject Fields(Health health) => new()
+    {
+        ["verdict"] = health.Verdict,
+        ["reasons"] = new JsonArray([.. health.Reasons.Select(reason => (JsonNode)reason)]),
+    };
 
     private static JsonObject Fields(PoolMember member) => new()
     {

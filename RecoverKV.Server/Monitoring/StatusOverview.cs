@@ -38,7 +38,18 @@ internal sealed class StatusOverview
     public bool IsStalled => !TakesWrites && View.Standing is not (NodeStanding.Waiting or NodeStanding.Removed);
 
     /// <summary>R5: whether all nodes have responded, and none takes read leases.</summary>
-    public bool ReadsByMajority => Nodes.Count > 0 && Nodes.All(node => node.Figures is { ReadsByMajority: true });
+    public bool ReadsByMajority => Nodes.Count > 0 && ReadModes.All(node => node.ByMajority == true);
+
+    /// <summary>The read modes of the pool's further nodes, which may serve other key spaces.</summary>
+    public IReadOnlyList<(string Node, bool? ByMajority)> SpareReadModes { get; init; } = [];
+
+    /// <summary>Those of all nodes; null for one that has not reported it.</summary>
+    public IEnumerable<(string Node, bool? ByMajority)> ReadModes =>
+        Nodes.Select(node => (node.Node, node.Figures?.ReadsByMajority)).Concat(SpareReadModes);
+
+    /// <inheritdoc cref="NodeFigures.PoolFaults"/>
+    public IReadOnlyList<PoolFault>? PoolFaults =>
+        _newest is { IsSequencer: true, IsServing: true } ? View.PoolFaults : null;
 
     private IEnumerable<NodeStatus> Witnesses => _newest is { IsSequencer: true } ? [_newest] : Nodes;
 

@@ -64,10 +64,10 @@ internal static class StatusText
     private static string ReadMode(StatusOverview overview)
     {
         if (overview.ReadsByMajority) return "\nread-mode = majority is in force: no node uses read leases\n";
-        var others = overview.Nodes.Where(node => node.Figures is not { ReadsByMajority: true })
-            .Select(node => node.Node + (node.Figures is null ? " has not reported its mode" : " uses read leases"))
+        var others = overview.ReadModes.Where(node => node.ByMajority != true)
+            .Select(node => node.Node + (node.ByMajority is null ? " has not reported its mode" : " uses read leases"))
             .ToList();
-        return others.Count == overview.Nodes.Count ? "" : "\n" + TextTable.Wrap(
+        return others.Count == overview.ReadModes.Count() ? "" : "\n" + TextTable.Wrap(
             FailureText.OneLine($"read-mode = majority needs all nodes, but {string.Join(", and ", others)}"));
     }
 

@@ -17,10 +17,14 @@ namespace RecoverKV.Server.Spaces;
 /// outlives restarts of the default space. Thread-safe.</summary>
 internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
 {
+    // A controller that is stuck must not vouch for the pool.
+    private static readonly TimeSpan MaxSurveyAge = TimeSpan.FromSeconds(20);
+
     private readonly PoolController _controller;
     private readonly PoolCommands _commands;
     private readonly RemovalGuard _removals;
     private readonly Lazy<SpaceCalls> _calls;
+    private volatile Found? _found;
 
     public KeySpaces(NodeStore node, NodeLogger log)
     {
@@ -29,6 +33,8 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
         var errors = new FrontErrors(log.For("spaces"));
         var rescue = new SpaceRescue(Host, _controller, log.For("spaces"));
         _controller.FoundOrphans += rescue.AdoptComplete;
+        _controller.Surveyed += survey => _found = survey is null ? null : new Found(
+            SurveyFaults.Anonymize(SurveyFaults.Of(survey, survey.DescribeAll())), Host.Time.GetTimestamp());
         _commands = new PoolCommands(Host, _controller, rescue, errors);
         _removals = new RemovalGuard(Host, _controller);
         _calls = new(() => new SpaceCalls(Host, errors));
@@ -45,6 +51,10 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
 
     /// <inheritdoc/>
     public bool HasSpaces => !Host.Catalogue.Current.Spaces.IsEmpty || _controller.Latest is { Orphans.Count: > 0 };
+
+    /// <inheritdoc/>
+    public IReadOnlyList<PoolFault>? Faults =>
+        _found is var (faults, at) && HasSpaces && Host.Time.GetElapsedTime(at) < MaxSurveyAge ? faults : null;
 
     /// <inheritdoc/>
     public RebuildState Rebuild(KeyValueState state, Guid cluster) =>
@@ -98,4 +108,6 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
             .Select(node => Host.Catalogue.Find(node)!.Endpoint)
             .TakeWhile(address => (length += address.Length + 1) < 800));
     }
+
+    private sealed record Found(List<PoolFault> Faults, long At);
 }

@@ -12,7 +12,7 @@ internal static class MembershipText
         if (Describe(view, roster) is var text && (before.Roster is null || text != Describe(before, before.Roster)))
             context.Log(LogEvents.MembershipChanged, $"The cluster now has {text}");
         if (!view.Lists(context.Self.Node) && before.Lists(context.Self.Node))
-            context.Log(LogEvents.NodeRemoved, $"{context.Self}: {Removed(view)}");
+            context.Log(LogEvents.NodeRemoved, $"{context.Self}: {Removed(context.Options, view)}");
     }
 
     /// <summary>Why a node is not in service as a member, if the membership is the reason; otherwise null.</summary>
@@ -20,15 +20,16 @@ internal static class MembershipText
     {
         var self = options.Self.Node;
         if (view.Roster?.CompletedBy(options) is not { } roster) return null;
-        if (roster.Find(self) is not { } own) return Removed(view);
+        if (roster.Find(self) is not { } own) return Removed(options, view);
         return view.Members.Length > 1 && options.Addresses.TryGetValue(self, out var address) && !own.IsAt(address)
-            ? $"the cluster expects this node at {own.Address}; run `recoverkv member update {self} {address}`"
+            ? $"the cluster expects this node at {own.Address}"
+                + (options.Remedies.HasMemberCommands ? $"; run `recoverkv member update {self} {address}`" : "")
             : null;
     }
 
-    private static string Removed(View view) =>
-        $"this node was removed from {PeerIdentity.Describe(view.Cluster)} and can be stopped; `recoverkv member add` "
-        + "takes it back";
+    private static string Removed(ProtocolOptions options, View view) =>
+        $"this node was removed from {PeerIdentity.Describe(view.Cluster)}"
+        + (options.Remedies.HasMemberCommands ? " and can be stopped; `recoverkv member add` takes it back" : "");
 
     private static string Describe(View view, Roster roster)
     {

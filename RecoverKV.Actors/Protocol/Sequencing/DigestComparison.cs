@@ -54,6 +54,7 @@ internal sealed class DigestComparison(ProtocolContext context, View view)
         context.TellReplica(new SequencerOutput.DigestsDiffer(
             view.Epoch,
             $"{IntegrityCheck.Describe(round.At, slice)} differs among {string.Join(", ", nodes)}, and no majority "
-            + "agrees on one version; compare the output of `recoverkv dump --stale --node NODE` for each node"));
+            + "agrees on one version; compare the output of `recoverkv dump --stale --node NODE"
+            + $"{context.Options.Remedies.SpaceArgument}` for each node"));
     }
 }

@@ -39,6 +39,7 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
         MayFreeDisk, context.Options.HistoryBesideQuota, Allowed)
     {
         HasExcessHistory = HasExcessHistory,
+        Remedies = context.Options.Remedies,
     };
 
     private bool MayFreeDisk => IsLimitedByShare

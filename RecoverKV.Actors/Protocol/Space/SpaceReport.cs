@@ -42,6 +42,8 @@ internal readonly record struct SpaceReport(
     /// <inheritdoc cref="Quota.HasExcessHistory"/>
     public bool HasExcessHistory { get; init; }
 
+    public Remedies Remedies { get => field ?? Remedies.OfCluster; init; }
+
     private long MaxMemory => Allowed ?? MemoryQuota;
 
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
@@ -70,7 +72,7 @@ internal readonly record struct SpaceReport(
             return (WriteStatus.Busy, "waiting for writes in flight");
         return lack == Lack.Disk && MayFreeDisk
             ? (WriteStatus.Busy, $"waiting for a checkpoint to free space, because {reason}")
-            : (WriteStatus.Full, reason);
+            : (WriteStatus.Full, lack == Lack.Disk ? reason + Remedies.ShortNode : reason);
     }
 
     /// <summary>Whether a checkpoint would not fit on the disk after a write that needs this much space.</summary>
@@ -115,5 +117,6 @@ internal readonly record struct SpaceReport(
     // The replicas of a key space have one quota, so a follower that is full before the sequencer lacks real memory.
     private string NoMemory(NodeId node) => (node == Node ? Allowed < MemoryQuota : Allowed is not null)
         ? $"{node} is short of memory for its key spaces, so this one cannot grow (recoverkv.memory-limit)"
-        : $"the memory quota of {node} is used up (recoverkv.quota.memory)";
+            + Remedies.ShortNode
+        : $"the memory quota of {node} is used up ({Remedies.Quota})";
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage.DataDirectory;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -301,8 +302,8 @@ public sealed class DataFolder : IDisposable
             else if (File.Exists(Store))
                 throw new NodeFailedException(
                     $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
-                    + "nodes, delete it. If they have no data either, `recoverkv rescue` creates a new cluster from "
-                    + "it");
+                    + $"nodes, delete it. If they have no data either, {DirectoryRemedies.Of(Store).Rescue} creates a "
+                    + "new cluster from it");
             Create();
             return;
         }

@@ -10,6 +10,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.DataDirectory;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -312,7 +313,8 @@ public static class JournalFile
 
     internal static string HowToStartOver(string path) =>
         $"Move the data directory {Path.GetDirectoryName(path)} away to let the node start over from its peers. If no "
-        + "majority of the nodes is left, `recoverkv rescue` creates a new cluster from the best data directory.";
+        + $"majority of the nodes is left, {DirectoryRemedies.Of(path).Rescue} creates a new cluster from the best "
+        + "data directory.";
 
     /// <summary>
     /// Builds a connection string with which SQLite locks out other processes while the file is open, so that their

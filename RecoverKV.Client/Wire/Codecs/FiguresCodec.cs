@@ -36,6 +36,8 @@ internal static class FiguresCodec
         writer.Bool(25, figures.ReadsByMajority);
         writer.Int(26, figures.TakesWrites switch { true => 1, false => 2, null => 0 });
         writer.Int(27, figures.SlowMajority);
+        writer.Bool(28, figures.PoolFaults is not null);
+        foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
         writer.End(mark);
     }
 
@@ -70,7 +72,23 @@ internal static class FiguresCodec
             ReadsByMajority = m.Bool(25),
             TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
             SlowMajority = m.Int(27),
+            PoolFaults = m.Bool(28) ? m.Messages(29, DecodeFault, ClientLimits.Nodes) : null,
         };
+    }
+
+    private static void Write(WireWriter writer, int field, PoolFault fault)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, (long)fault.Kind);
+        writer.String(2, fault.Name);
+        writer.End(mark);
+    }
+
+    // A later release may have further kinds.
+    private static PoolFault DecodeFault(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        return new PoolFault((PoolFaultKind)m.Int32(1), m.String(2));
     }
 
     private static void Write(WireWriter writer, int field, ArchiveFigures archive)

@@ -21,6 +21,7 @@ internal static class AuthCommands
             "enable", "Require a user for every request", async (parsed, client, cancellation) =>
             {
                 if (!parsed.GetValue(force)) await LockoutCheck.RunAsync(client, cancellation);
+                await NoteOtherSpacesAsync(context.Terminal, client, cancellation);
                 try
                 {
                     await client.EnableAuthAsync(cancellation);
@@ -45,7 +46,21 @@ internal static class AuthCommands
 
     private static Command Status(CommandContext context) => context.NewCommand(
         "status", "Show whether authentication is enabled", async (parsed, client, cancellation) =>
-            PrintState(context.Terminal, parsed, await client.IsAuthEnabledAsync(cancellation)));
+        {
+            var isEnabled = await client.IsAuthEnabledAsync(cancellation);
+            if (isEnabled) await NoteOtherSpacesAsync(context.Terminal, client, cancellation);
+            return PrintState(context.Terminal, parsed, isEnabled);
+        });
+
+    // Their list needs the role root, which the caller may not have.
+    private static async Task NoteOtherSpacesAsync(
+        Terminal terminal, RecoverKvClient client, CancellationToken cancellation)
+    {
+        if ((await client.StatusOfMembersAsync(cancellation)).Nodes.Any(node => node.Figures is { HasSpaces: true }))
+            terminal.Error.WriteLine(
+                $"{Failures.Prefix}note: this covers only the default key space; `recoverkv space list` shows which "
+                + "others have authentication");
+    }
 
     private static Command ResetRoot(CommandContext context)
     {

@@ -28,7 +28,7 @@ internal static class LockoutCheck
             if (caller.Login == LoginStatus.Done) return;
             throw Refusal(
                 $"the login as {Quote(name)} failed",
-                $"Give the right password, or run `recoverkv user passwd {Word(name)}`");
+                $"Give the right password, or run `recoverkv user passwd {Word(name)}{client.SpaceArgument}`");
         }
 
         if (caller.Certificate is { } certificate && Of(certificate).Name is { Length: > 0 } subject)
@@ -47,7 +47,7 @@ internal static class LockoutCheck
         if (!await HasRootWithPasswordAsync(client, cancellation))
             throw Refusal(
                 "you are not logged in, and no user with the role root has a password",
-                "Run `recoverkv user passwd root`, or use the certificate of such a user");
+                $"Run `recoverkv user passwd root{client.SpaceArgument}`, or use the certificate of such a user");
     }
 
     private static async Task RequireRootAsync(
@@ -57,7 +57,8 @@ internal static class LockoutCheck
         if (IsRoot(user)) return;
         throw Refusal(
             $"{source} names the user {Quote(name)}, which {(user is null ? "does not exist" : "lacks the role root")}",
-            $"Run `recoverkv {(user is null ? add : $"user grant-role {Word(name)} root")}`, or use --user root");
+            $"Run `recoverkv {(user is null ? add : $"user grant-role {Word(name)} root")}{client.SpaceArgument}`, or "
+            + "use --user root");
     }
 
     private static async Task<bool> HasRootWithPasswordAsync(RecoverKvClient client, CancellationToken cancellation)

@@ -51,7 +51,8 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
                 Store = (plan.Source ?? plan.Removed)?.Id.ToString(),
                 Displaces = command.Action == PoolAction.Undo ? plan.Removed?.Id ?? Guid.Empty : null,
             };
-            return new PoolChange(pinned, plan, result.Warnings ?? []) { IsByPool = true };
+            return await new PoolChange(pinned, plan, result.Warnings ?? []) { IsByPool = true }
+                .ForecastCopiesAsync(client, cancellation);
         }
         catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
         {
@@ -68,7 +69,8 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
     {
         if (!Summary.Announce(terminal, parsed)) return null;
         await EvictionGuard.AskAsync(terminal, Plan, cancellation);
-        return Report(terminal, await client.SendAsync(Command, cancellation));
+        var result = await client.SendAsync(Command, cancellation);
+        return Report(terminal, await this.AddCopiesAsync(result, client, cancellation));
     }
 
     /// <summary>Prints the new warnings of the result, and how to undo it. Returns it with all warnings.</summary>

@@ -24,7 +24,7 @@ internal static class StatusCommand
             async (parsed, client, cancellation) =>
             {
                 var (overview, asJson) = (await AskAsync(client, cancellation), parsed.GetValue(json));
-                var spaces = new SpaceSummary(SpaceOption.Read(parsed), []);
+                var spaces = new SpaceSummary(SpaceOption.Read(parsed));
                 if (parsed.GetValue(node) is not { } name)
                 {
                     if (overview.IsStalled)
@@ -36,9 +36,11 @@ internal static class StatusCommand
 
                     if (spaces.Shown is null or SpaceName.Default
                         && overview.Nodes.Any(n => n is { IsSequencer: true, IsServing: true, Figures.HasSpaces: true }))
-                        spaces = spaces with { All = await ListSpacesAsync(client, cancellation) };
-                    context.Terminal.Out.Write(
-                        asJson ? StatusJson.OfCluster(overview, spaces) : spaces.AddTo(StatusText.OfCluster(overview)));
+                        spaces = spaces with { List = await ListSpacesAsync(client, cancellation) };
+                    overview = await WithSpareReadModesAsync(client, overview, spaces.List, cancellation);
+                    context.Terminal.Out.Write(asJson
+                        ? StatusJson.OfCluster(overview, spaces)
+                        : spaces.AddTo(StatusText.OfCluster(overview)) + Health.Of(overview, spaces.List).ToText());
                     if (!overview.IsStalled) return ExitCode.Done;
                     context.Terminal.Error.WriteLine($"{Failures.Prefix}the cluster takes no writes");
                     return ExitCode.Negative;
@@ -65,6 +67,22 @@ internal static class StatusCommand
         return new StatusOverview(nodes) { Others = [.. others] };
     }
 
+    // Gossip forgets a spare that is cut off, and that one may still serve its key spaces.
+    private static async Task<StatusOverview> WithSpareReadModesAsync(
+        RecoverKvClient client, StatusOverview overview, PoolResult? list, CancellationToken cancellation)
+    {
+        if (!overview.ReadModes.Any(node => node.ByMajority == true)) return overview;
+        var spares = overview.Pool.Where(node => node.IsSpare).Select(node => (Name: node.Node, node.Address))
+            .Concat((list?.Nodes ?? []).Where(node => node.Replicas > 0).Select(node => (node.Name, node.Address)))
+            .Concat((overview.PoolFaults ?? []).Where(f => f.IsOfNode).Select(fault => (fault.Name, Address: "")))
+            .ExceptBy(overview.Nodes.Select(node => node.Node), spare => spare.Name);
+        var modes = await Task.WhenAll(spares.Select(async spare => (spare.Name,
+            await client.StatusAtAsync(spare.Address, cancellation) is { } status && status.Node == spare.Name
+                ? status.Figures?.ReadsByMajority
+                : null)));
+        return new StatusOverview(overview.Nodes) { Others = overview.Others, SpareReadModes = modes };
+    }
+
     private static async Task<NodeStatus?> AskSpareAsync(
         RecoverKvClient client, StatusOverview overview, string name, CancellationToken cancellation) =>
         overview.Pool.Where(node => node.IsSpare && node.Node == name).ToArray() is [var spare, ..]
@@ -73,19 +91,18 @@ internal static class StatusCommand
             : null;
 
     // The status of the nodes needs neither a quorum nor a role, so it is shown even if this fails.
-    private static async Task<IReadOnlyList<SpaceInfo>> ListSpacesAsync(
-        RecoverKvClient client, CancellationToken cancellation)
+    private static async Task<PoolResult?> ListSpacesAsync(RecoverKvClient client, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(SpacesTimeout);
         try
         {
-            return await client.ListSpacesAsync(limit.Token);
+            return await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), limit.Token);
         }
         catch (Exception e) when (e is RecoverKvException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
-            return [];
+            return null;
         }
     }
 

@@ -50,6 +50,7 @@ internal sealed class SpaceRestore(
 
         await using var file = File.OpenRead(input.File);
         var result = await client.UploadAsync(change.Command, file, added, cancellation);
+        result = await change.AddCopiesAsync(result, client, cancellation);
         SpaceText.Print(terminal, parsed, change.Report(terminal, result));
         return ExitCode.Done;
     }

@@ -14,7 +14,7 @@ internal static class LeaveCommands
             var names = parsed.GetRequiredValue(nodes);
             var risks = await new LeavingNodes(client, terminal, names).RisksAsync(end);
             var text = risks.Count == 0
-                ? $"Every key space keeps its quorum without {string.Join(", ", names)}."
+                ? $"No key space loses its quorum without {string.Join(", ", names)}."
                 : string.Join(
                     terminal.Out.NewLine,
                     risks.Select(risk => $"  {risk.Text}").Prepend($"Do not stop {string.Join(", ", names)}:"));

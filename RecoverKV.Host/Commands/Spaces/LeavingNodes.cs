@@ -9,8 +9,12 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     private IReadOnlyList<string>? _confirmed;
 
     /// <summary>The spaces that need the nodes now.</summary>
-    public async Task<IReadOnlyList<SpaceRisk>> RisksAsync(CancellationToken cancellation) =>
-        (await client.SendAsync(New(PoolAction.CheckStop), cancellation)).Risks ?? [];
+    public async Task<IReadOnlyList<SpaceRisk>> RisksAsync(CancellationToken cancellation)
+    {
+        var result = await client.SendAsync(New(PoolAction.CheckStop), cancellation);
+        Warnings.Print(terminal, result.Warnings);
+        return result.Risks ?? [];
+    }
 
     /// <summary>The spaces with replicas on the nodes, other than the default one.</summary>
     public async Task<List<string>> SpacesAsync(CancellationToken cancellation)

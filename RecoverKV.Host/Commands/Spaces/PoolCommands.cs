@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Spaces;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.Commands;
 
@@ -23,7 +24,9 @@ internal static class PoolCommands
     private static Command List(CommandContext context) =>
         context.NewPoolCommand("list", "List the nodes with their replicas and memory", parsed => async (client, end) =>
         {
-            SpaceText.Print(context.Terminal, parsed, await client.ListPoolNodesAsync(end));
+            var list = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), end);
+            var overview = new StatusOverview((await client.GetStatusAsync(end)).Nodes);
+            SpaceText.Print(context.Terminal, parsed, list.Nodes!, Health.Of(overview, list));
             return ExitCode.Done;
         });
 
@@ -49,6 +52,8 @@ internal static class PoolCommands
         var command = context.NewPoolCommand(name, description, parsed => async (client, end) =>
         {
             var (drained, isDryRun) = (node is null ? null : parsed.GetRequiredValue(node), !parsed.GetValue(apply));
+            if (drained is null)
+                SpaceText.NoteDown(terminal, await client.ListPoolNodesAsync(end), "left out of the plan");
             var request = new PoolCommand(drained is null ? PoolAction.Rebalance : PoolAction.Drain, Guid.NewGuid())
             {
                 Node = drained,

@@ -59,6 +59,8 @@ internal static class SpaceCommands
         var command = context.NewPoolCommand("list", "List the key spaces", parsed => async (client, cancellation) =>
         {
             var result = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), cancellation);
+            var hidden = parsed.GetValue(deleted) ? "deleted or erased data" : "orphaned key spaces";
+            SpaceText.NoteDown(context.Terminal, result.Nodes ?? [], $"not checked for {hidden}");
             if (parsed.GetValue(deleted))
             {
                 KeptText.Print(context.Terminal, parsed, result.Kept ?? []);

@@ -72,7 +72,8 @@ internal static class SpaceText
             "nodes", "auth", "quota", "used", "keys") + Notes(spaces.Select(NoteOn)),
         Write);
 
-    public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<PoolNodeInfo> nodes) => Print(
+    public static void Print(
+        Terminal terminal, ParseResult parsed, IReadOnlyList<PoolNodeInfo> nodes, Health health) => Print(
         terminal, parsed, nodes,
         TextTable.Format(
             [
@@ -87,7 +88,8 @@ internal static class SpaceText
             ],
             "zone", "sequencers", "disk")
         + Notes(nodes.Select(n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted"
-            : n.DiskReservedBytes > n.DiskCapacityBytes ? "its disk is overcommitted" : null)))),
+            : n.DiskReservedBytes > n.DiskCapacityBytes ? "its disk is overcommitted" : null))))
+        + health.ToText(),
         (json, node) =>
         {
             json.WriteString("node", node.Name);
@@ -101,7 +103,15 @@ internal static class SpaceText
             WriteOrNull(json, "diskCapacityBytes", node.DiskCapacityBytes);
             json.WriteBoolean("isDrained", node.IsDrained);
             json.WriteString("problem", node.Problem);
+            json.WriteString("poolHealth", health.Verdict);
         });
+
+    /// <summary>Names the nodes of which a command's output says nothing.</summary>
+    public static void NoteDown(Terminal terminal, IEnumerable<PoolNodeInfo> nodes, string consequence)
+    {
+        if (string.Join(", ", nodes.Where(node => node.Problem is not null).Select(n => n.Name)) is [_, ..] down)
+            terminal.Error.WriteLine(FailureText.OneLine($"{Failures.Prefix}note: down, and {consequence}: {down}"));
+    }
 
     public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<SpaceMove> moves) => Print(
         terminal, parsed, moves,
@@ -131,6 +141,7 @@ internal static class SpaceText
         json.WriteBoolean("hasFigures", space.HasFigures);
         json.WriteBoolean("isOrphaned", space.IsOrphaned);
         json.WriteBoolean("isArchiveBehind", space.IsArchiveBehind);
+        json.WriteBoolean("isFull", space.IsFull);
         json.WriteNumber("missingReplicas", space.MissingReplicas);
         WriteOrNull(json, "diskBytes", space.DiskBytes);
         WriteOrNull(json, "diskReservedBytes", space.DiskReservedBytes);

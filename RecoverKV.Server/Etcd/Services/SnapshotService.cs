@@ -141,13 +141,13 @@ internal sealed class SnapshotService(Backend backend)
         Require(copies, new Volume(settings.Data).AvailableFreeSpace);
         return CheckpointFile.Open(_path);
 
-        static void Require(long needed, long left)
+        void Require(long needed, long left)
         {
             if (left >= needed) return;
             throw Failed(
                 StatusCode.ResourceExhausted,
                 $"it needs {needed >> 20} MiB in the node's data directory, and {Math.Max(0, left) >> 20} MiB are "
-                + "left; `recoverkv backup` needs no space there");
+                + $"left; `recoverkv backup{backend.Settings.Remedies.SpaceArgument}` needs no space there");
         }
     }
 

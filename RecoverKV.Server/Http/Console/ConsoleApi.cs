@@ -143,10 +143,11 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private async Task ClusterAsync(HttpContext http, CancellationToken ended)
     {
         var request = await ReadAsync<ClusterRequest>(http, maxBytes: 1024, ended);
-        var (time, nodes, points, events, pool) = await _monitor.NextAsync(request.After, ended);
+        var (time, nodes, points, events, pool, health) = await _monitor.NextAsync(request.After, ended);
         var (node, isAuthEnabled) = (_settings.Self.Node.Name, _logins.IsEnabled);
-        await ConsoleJson.WriteLineAsync(
-            http, new ClusterResponse(node, IsEditable, isAuthEnabled, time, nodes, points, events, pool), ended);
+        var response = new ClusterResponse(
+            node, IsEditable, isAuthEnabled, time, nodes, points, events, pool, health.Verdict, health.Reasons);
+        await ConsoleJson.WriteLineAsync(http, response, ended);
     }
 
     private async Task SessionAsync(HttpContext http, CancellationToken ended) =>
@@ -234,5 +235,6 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     public sealed record ClusterResponse(
         string Node, bool IsEditable, bool IsAuthEnabled, double Time, IReadOnlyList<NodeView> Nodes,
-        IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events, IReadOnlyList<PoolView> Pool);
+        IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events, IReadOnlyList<PoolView> Pool,
+        string Verdict, IReadOnlyList<string> Reasons);
 }

@@ -74,6 +74,7 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
                 PoolAction.Backup => await RelayBackupAsync(command),
                 PoolAction.CheckStop => await CheckStopAsync(command),
+                PoolAction.FindCopies => await new CopySearch(host, controller).RunAsync(command),
                 PoolAction.Plan => await new DryRun(host, controller).RunAsync(command),
                 PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo => await rescue.RunAsync(command),
                 PoolAction.Delete or PoolAction.DeleteIfArchived =>
@@ -117,29 +118,40 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         ? $" the key space {space}"
         : $" {command.Node ?? string.Join(", ", command.Nodes ?? ["the pool"])}");
 
-    private static PoolResult List(PoolSurvey survey, PoolCommand command) => command.Space is null
-        ? new PoolResult
-        {
-            Spaces = survey.DescribeAll(),
-            Nodes = survey.DescribeNodes(),
-            Kept = survey.DescribeKept(_ => true),
-        }
-        : new PoolResult
-        {
-            Spaces =
-            [
-                survey.DescribeAll().Find(space => space.Name == command.Space)
-                ?? survey.Describe(CatalogueEditor.Find(survey.Catalogue, command)),
-            ],
-        };
+    private static PoolResult List(PoolSurvey survey, PoolCommand command)
+    {
+        var spaces = survey.DescribeAll();
+        return command.Space is null
+            ? new PoolResult
+            {
+                Spaces = spaces,
+                Nodes = survey.DescribeNodes(),
+                Faults = SurveyFaults.Of(survey, spaces),
+                Kept = survey.DescribeKept(_ => true),
+            }
+            : new PoolResult
+            {
+                Spaces =
+                [
+                    spaces.Find(space => space.Name == command.Space)
+                    ?? survey.Describe(CatalogueEditor.Find(survey.Catalogue, command)),
+                ],
+            };
+    }
 
     private async Task<PoolResult> CheckStopAsync(PoolCommand command)
     {
         List<SpaceRisk> risks = [];
-        await controller.EditAsync(
+        var survey = await controller.EditAsync(
             _ => [],
             until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
-        return new PoolResult { Risks = risks };
+        var others = survey.Catalogue.Spaces.Keys.Where(survey.LacksLeader).Except(risks.Select(r => r.Space)).ToList();
+        return new PoolResult
+        {
+            Risks = risks,
+            Warnings = others is [] ? null
+                : [$"key spaces on other nodes have no quorum now: {string.Join(", ", others.Take(20))}"],
+        };
     }
 
     private async Task<PoolResult> RelayBackupAsync(PoolCommand command)

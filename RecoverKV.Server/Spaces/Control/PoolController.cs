@@ -45,10 +45,21 @@ internal sealed class PoolController : IAsyncDisposable
     /// <summary>Raised after a round that has found orphaned replicas.</summary>
     public event Action<PoolSurvey>? FoundOrphans;
 
+    /// <summary>Raised with each new <see cref="Latest"/>.</summary>
+    public event Action<PoolSurvey?>? Surveyed;
+
     public CancellationToken Stopping { get; }
 
     /// <summary>The latest survey; null unless this node is the controller.</summary>
-    public PoolSurvey? Latest { get; private set; }
+    public PoolSurvey? Latest
+    {
+        get;
+        private set
+        {
+            field = value;
+            Surveyed?.Invoke(value);
+        }
+    }
 
     public Creations Creations { get; }
 

@@ -152,8 +152,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
                 + $"{others.Max(end => end.Revision)} and uid {others.Max(end => end.Uid)}";
     }
 
-    // Null if that fails. An archive that is down must not hold up a repair.
-    private async Task<Dictionary<Guid, StoreFigures>?> ListArchiveAsync(string name)
+    /// <summary>Null if that fails. An archive that is down must not hold up a repair.</summary>
+    public async Task<Dictionary<Guid, StoreFigures>?> ListArchiveAsync(string name)
     {
         using var limit = new CancellationTokenSource(ListingTime, host.Time);
         var listing = host.ListArchiveAsync(name, limit.Token).WaitAsync(limit.Token);

@@ -29,9 +29,7 @@ internal sealed class SpaceDeletion(IPoolNode host, PoolController controller)
             warnings.AddRange(DiskForecast.Of(found, command, changes).Warnings);
             return changes;
         });
-        if (command is { Erases: true, Space: { } name } && NamedStore.All(after, name).FindAll(store => !store.IsLive)
-            is [_, ..] others)
-            warnings.Add($"other data of {name} is left: {NamedStore.List(others)}");
+        if (command.Erases && new RemainingCopies(after, command).OtherStores is { } others) warnings.Add(others);
         var deleted = DeletedBy(command, after);
         return new PoolResult { Warnings = warnings, Kept = after.DescribeKept(id => id == deleted?.Id) };
     }

@@ -51,7 +51,10 @@ internal sealed class CatalogueExchange(IPoolNode host)
     {
         var (own, follows) = (host.Catalogue.Current, !report.IsForeign);
         var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
-        var orphans = host.Catalogue.Identify(stored)
+        var records = host.Catalogue.Identify(stored).ToList();
+        var unerased = records.FindAll(space => space is { Phase: SpacePhase.Deleted, Kept: null });
+        if (unerased.Count > 0) report = report with { Unerased = [.. unerased.Select(space => space.Id)] };
+        var orphans = records
             .Where(space => !own.Decides(space) || !follows && space.Hosts.Contains(host.Self))
             .Select(space => new OrphanReport(space, !follows, size(space)));
         return new NodeResponse

@@ -54,7 +54,8 @@ internal static class SpaceFiles
     {
         // A backup also has the key history, the sessions and free pages.
         if (offset + part.Length > 3 * space.Quota + 128 * 1024 * 1024)
-            throw new SpaceException(SpaceError.NoCapacity, "the backup is too large for the quota of the space");
+            throw new SpaceException(
+                SpaceError.NoCapacity, "the backup is too large for the quota of the space; give a larger --quota");
         DurableFiles.CreateDirectory(ScratchOf(data));
         var path = Path.Combine(ScratchOf(data), BackupName);
         using var file = File.Exists(path) ? File.OpenWrite(path) : PrivateFile.Create(path);

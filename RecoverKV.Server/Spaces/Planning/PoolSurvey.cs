@@ -35,6 +35,9 @@ internal sealed record NodeReport(
 
     public OrphanReport[] Orphans { get; init => field = value ?? []; } = [];
 
+    /// <summary>The erased spaces whose directories it still has; null if there are none.</summary>
+    public Guid[]? Unerased { get; init; }
+
     /// <summary>Whether it still follows the catalogue of another pool.</summary>
     public bool IsForeign { get; init; }
 }

@@ -33,7 +33,15 @@ internal sealed record ReplicaReport(Guid Space)
     public TimeSpan? ReadLatency { get; init; }
     public TimeSpan? WriteLatency { get; init; }
     public bool IsArchiveBehind { get; init; }
+    public bool HasArchive { get; init; }
     public string? Problem { get; init; }
+
+    public bool IsFull
+    {
+        // A node of 0.5.0 sends only the text.
+        get => field || Problem?.StartsWith("the store is full", StringComparison.Ordinal) == true;
+        init;
+    }
 
     /// <summary>Null if it has no data.</summary>
     internal StoreFigures? Figures => Epoch > 0 ? new(Uid, Revision, Keys, UsedBytes) { FileBytes = FileBytes } : null;
@@ -60,6 +68,8 @@ internal sealed record ReplicaReport(Guid Space)
             Uid = status.Uid,
             IsAuthEnabled = isAuthEnabled,
             Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,
+            IsFull = figures.IsFull,
+            HasArchive = figures.Archive is not null,
             ReadLatency = read,
             WriteLatency = write,
             IsArchiveBehind = figures.Archive is { Age.TotalMinutes: >= 1 } or { Age: null, Problem: not null },

@@ -45,6 +45,7 @@ internal static class SpaceDescription
             ReadLatency = reports.Values.Max(report => report.ReadLatency),
             WriteLatency = reports.Values.Max(report => report.WriteLatency),
             IsArchiveBehind = leader?.Report.IsArchiveBehind == true,
+            IsFull = leader?.Report.IsFull == true,
             Keys = best.Keys,
             Revision = best.Revision,
             IsAuthEnabled = best.IsAuthEnabled,

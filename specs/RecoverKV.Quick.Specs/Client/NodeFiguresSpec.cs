@@ -27,6 +27,7 @@ public sealed class NodeFiguresSpec
         CheckpointUid = 11,
         ConsoleUrl = "http://h:12/",
         TransferProgress = 0.25,
+        PoolFaults = [new(PoolFaultKind.ShortOfDisk, "n"), new((PoolFaultKind)99)],
         Reads = new RequestTotals(13, 14, Latencies),
         Writes = RequestTotals.None with { Count = 15, Failed = 16 },
     };
@@ -55,6 +56,8 @@ public sealed class NodeFiguresSpec
             CheckpointUid = 11,
             ConsoleUrl = "http://h:12/",
             TransferMillionths = 250_000,
+            HasSurvey = true,
+            PoolFaults = { new V1.PoolFault { Kind = 3, Node = "n" }, new V1.PoolFault { Kind = 99 } },
             Reads = new V1.RequestTotals { Count = 13, Failed = 14, Latencies = { Latencies } },
             Writes = new V1.RequestTotals { Count = 15, Failed = 16, Latencies = { RequestTotals.None.Latencies } },
         };

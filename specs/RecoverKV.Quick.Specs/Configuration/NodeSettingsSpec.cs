@@ -72,6 +72,7 @@ public class NodeSettingsSpec
                 Run = 7,
                 Seed = 8,
                 MemoryQuota = options.MemoryQuota,
+                Remedies = Remedies.AtMemoryLimit,
                 HistoryBesideQuota = 136 * 1024 * 1024,
                 SmallWriteBytes = 1024,
                 ShortLease = TimeSpan.FromMilliseconds(100),

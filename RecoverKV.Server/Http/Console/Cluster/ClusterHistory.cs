@@ -8,7 +8,7 @@ namespace RecoverKV.Server.Http.WebConsole;
 /// milliseconds since 1970.</summary>
 internal sealed record ClusterUpdate(
     double Time, IReadOnlyList<NodeView> Nodes, IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events,
-    IReadOnlyList<PoolView> Pool);
+    IReadOnlyList<PoolView> Pool, Health Health);
 
 /// <summary>What a page shows of the cluster, kept on the node so that a new page has the last minutes too.
 /// Thread-safe.</summary>
@@ -65,7 +65,7 @@ internal sealed class ClusterHistory
             return new ClusterUpdate(
                 Math.Max(_time, after), [.. _nodes.Select(node => NodeView.Of(node, overview))],
                 [.. _points.Where(point => point.Time > after)], [.. _events.Where(e => e.Time > after)],
-                [.. overview.Pool.Select(member => PoolView.Of(member, overview))]);
+                [.. overview.Pool.Select(member => PoolView.Of(member, overview))], Health.Of(overview));
         }
     }
 

@@ -9,7 +9,7 @@ namespace RecoverKV.Server.Http.WebConsole;
 internal sealed record NodeView(
     string Id, string Address, string Mode, bool IsSequencer, long Epoch, long Keys, long Revision, long? Lag,
     string? Reason, NodeView.Resources? Usage, NodeStanding Standing, bool IsObserver, string? Serving,
-    bool IsFull, string? ConsoleUrl, string? Archive, bool IsArchiveHealthy, bool WritesWait)
+    string? ConsoleUrl, string? Archive, bool IsArchiveHealthy)
 {
     /// <summary>Bytes against a quota, which is 0 if it is not known.</summary>
     public sealed record Amount(long Used, long Limit);
@@ -25,8 +25,8 @@ internal sealed record NodeView(
             new Amount(f.MemoryBytes, f.MemoryQuota), new Amount(f.DiskBytes, f.DiskQuota), f.Watches, f.Leases,
             f.Connections, f.TransferProgress),
         overview.StandingOf(node), overview.IsObserver(node), StatusText.Serving(node),
-        node.Figures?.IsFull ?? false, node.Figures?.ConsoleUrl, StatusText.Archive(node, overview),
-        node.Figures?.Archive is { Revision: > 0, Problem: null }, node.Figures is { TakesWrites: false });
+        node.Figures?.ConsoleUrl, StatusText.Archive(node, overview),
+        node.Figures?.Archive is { Revision: > 0, Problem: null });
 
     /// <summary>Why a node is out of service or in trouble; null if it is not.</summary>
     public static string? ReasonOf(NodeStatus node, StatusOverview overview) => overview.ReasonOf(node) is { } reason

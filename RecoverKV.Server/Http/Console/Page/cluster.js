@@ -23,7 +23,7 @@ let points = [];
 
 /** Shows a response of the API, which has only the points and events that are new to this page. */
 export function showCluster(state) {
-  showHealth(state.nodes);
+  showHealth(state);
   showTotals(state.nodes);
   drawTopology(byId("topology"), state.nodes);
   update(byId("nodes"), state.nodes.map(nodeRow));
@@ -40,10 +40,10 @@ export function showCluster(state) {
 
 export const showDisconnected = () => setHealth("neutral", "Not connected", "This is the last known state");
 
-const isStarting = node => node.mode === "STARTING" || node.mode === "PENDING";
+const tones = { healthy: "good", degraded: "warning", full: "warning", impaired: "bad", unavailable: "bad" };
 
-/** Only the members count, because the cluster does not wait for any other node. */
-function showHealth(all) {
+/** The verdict is the node's. The line below it only counts. */
+function showHealth({ nodes: all, verdict, reasons }) {
   const nodes = all.filter(node => node.standing === "member");
   const alive = nodes.filter(node => node.mode === "ALIVE").length;
   const outside = nodes.filter(node => node.serving).length;
@@ -54,24 +54,22 @@ function showHealth(all) {
     + (outside > 0 ? `, ${outside} serving outside the in-sync set` : "")
     + (learners > 0 ? `, ${count(learners, "learner")}` : "")
     + (observers > 0 ? `, ${count(observers, "observer")}` : "");
-  const [tone, title, detail] =
-    all.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
-    : all[0].mode === "SPARE" ? ["good", "Spare", "This node waits to replace a member"]
-    : nodes.length === 0 ? ["neutral", "Not a member", "This node waits to be added to a cluster"]
-    : !sequencer && nodes.every(isStarting) ? ["neutral", "Starting", share]
-    : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
-    : alive === 0 ? ["bad", "Unavailable", share]
-    : sequencer.writesWait ? ["bad", "No writes", sequencer.reason ?? share]
-    : alive + outside < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
-    : nodes.some(node => node.isFull) ? ["warning", "Full", `${share}; writes that add data are rejected`]
-    : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];
-  setHealth(tone, title, detail);
+  const detail =
+    all.length === 0 ? "Waiting for the node to start"
+    : all[0].mode === "SPARE" ? "This node is a spare"
+    : nodes.length === 0 ? "This node waits to be added to a cluster"
+    : `${share}; ${sequencer ? `${sequencer.id} is the` : "no"} sequencer`;
+  setHealth(tones[verdict] ?? "neutral", verdict[0].toUpperCase() + verdict.slice(1), detail, reasons);
 }
 
-function setHealth(tone, title, detail) {
+function setHealth(tone, title, detail, reasons = []) {
   byId("health").dataset.tone = tone;
   update(byId("health"), title);
   update(byId("health-detail"), detail);
+  byId("health-reasons").hidden = reasons.length === 0;
+  byId("health-reasons").dataset.tone = tone;
+  update(byId("health-reasons"), reasons.map(reason => html("li", {},
+    reason.includes("key space is") ? html("a", { href: "#spaces" }, reason) : reason)));
 }
 
 function showTotals(nodes) {

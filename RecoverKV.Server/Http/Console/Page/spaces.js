@@ -30,7 +30,8 @@ function row(info) {
     // The name of an orphan may lead to another space.
     html("td", {}, isOrphaned ? name : html("a", { href: spaceLink(name) }, name)),
     html("td", {},
-      badge(isOrphaned ? "orphaned" : state, tones[state]),
+      state === "ready" && info.isFull ? "" : badge(isOrphaned ? "orphaned" : state, tones[state]),
+      info.isFull ? badge("full", "warning") : "",
       state === "moving" && missingReplicas > 0 ? badge("degraded", "warning") : "",
       info.isArchiveBehind ? badge("archive behind", "bad") : ""),
     html("td", {}, replicas.map(({ node, problem }) => (problem ? `${node} (${problem})` : node)).join(", ")),

@@ -1,0 +1,42 @@
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands.Changes;
+
+/// <summary>Warns of the copies that <c>--erase</c> leaves. The catalogue forgets the nodes of an erased store, so they
+/// come from the plan.</summary>
+internal static class Erasure
+{
+    /// <summary>The plan, with the copies that would remain.</summary>
+    public static async Task<PoolChange> ForecastCopiesAsync(
+        this PoolChange change, RecoverKvClient client, CancellationToken cancellation) =>
+        change with { Warnings = [.. change.Warnings, .. await FindAsync(change, client, true, cancellation)] };
+
+    /// <summary>The result, with the copies that do remain.</summary>
+    public static async Task<PoolResult> AddCopiesAsync(
+        this PoolChange change, PoolResult result, RecoverKvClient client, CancellationToken cancellation) =>
+        result with { Warnings = [.. result.Warnings ?? [], .. await FindAsync(change, client, false, cancellation)] };
+
+    private static async Task<IReadOnlyList<string>> FindAsync(
+        PoolChange change, RecoverKvClient client, bool isDryRun, CancellationToken cancellation)
+    {
+        if (change is not { Command.Erases: true, Plan.Removed: { } store }) return [];
+        var query = new PoolCommand(PoolAction.FindCopies, Guid.NewGuid(), store.Name)
+        {
+            Store = $"{store.Id}",
+            Nodes = store.Nodes,
+            IsDryRun = isDryRun,
+        };
+        try
+        {
+            return (await client.SendAsync(query, cancellation)).Warnings ?? [];
+        }
+        catch (RecoverKvException e)
+        {
+            var cause = e is SpaceException { Reason: SpaceError.NeedsUpgrade }
+                ? "the sequencer runs an older release"
+                : e.Message.TrimEnd('.');
+            var places = string.Join(", ", store.Nodes.Append("any archive"));
+            return [$"not checked for copies of {store.Name}: {places} ({cause})"];
+        }
+    }
+}
