@@ -65,6 +65,7 @@ public sealed partial record NodeSettings
                 WaitingBytes = Math.Min(Protocol.WaitingBytes, memory.WaitingWrites),
                 WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
                 CatchUpBytes = memory.CatchUp,
+                BatchesInFlight = (int)Math.Min(Protocol.BatchesInFlight, memory.CatchUp / Protocol.BatchBytes),
                 FetchesInFlight = (int)Math.Min(Protocol.FetchesInFlight, memory.CatchUp / Protocol.FetchBytes),
                 WatchBytes = memory.Watches,
             },

@@ -406,6 +406,7 @@ public sealed partial record NodeSettings
         var frameSize = memory.FrameSize;
         var requests = read.Int("batch.requests", 1, Batch.MostRequests);
         var mostBatch = frameSize - FrameOverhead;
+        var batchBytes = (int)read.Size("batch.bytes", 1, Math.Max(1, mostBatch - (long)RequestOverhead * requests));
         var fetchBytes = (int)read.Size("fetch.bytes", 1, mostBatch);
         long? Buffer(string path, long least) => memory.FitSize(read, path, least, MaxBuffer, memory.MaxBuffer);
         var options = new ProtocolOptions
@@ -429,8 +430,8 @@ public sealed partial record NodeSettings
             ResendInterval = read.Duration("resend-interval"),
             FetchTimeout = read.Duration("fetch-timeout"),
             BatchRequests = requests,
-            BatchBytes = (int)read.Size("batch.bytes", 1, Math.Max(1, mostBatch - (long)RequestOverhead * requests)),
-            BatchesInFlight = read.Int("batch.in-flight", 1, 64),
+            BatchBytes = batchBytes,
+            BatchesInFlight = memory.FitCount(read, "batch.in-flight", 64, memory.CatchUp / batchBytes),
             WaitingRequests = memory.FitCount(read, "waiting.requests", 1_000_000, memory.MaxRequests),
             WaitingBytes = Buffer("waiting.bytes", 1024) ?? memory.WaitingWrites,
             SmallWriteBytes = 1024,

@@ -41,6 +41,7 @@ public sealed class MemoryBudgetSpec
         var settings = With("""
             memory-limit = 512MiB, quota.memory = 8GiB, history.keep-bytes = 2GiB, log-memory = 1GiB
             waiting { bytes = 1GiB, read-bytes = 1GiB, requests = 1000000 }
+            batch { bytes = 3MiB, in-flight = 64 }
             fetch { bytes = 2MiB, in-flight = 64 }
             actors { max-requests = 1000000, max-watches = 65536 }
             """);
@@ -49,10 +50,10 @@ public sealed class MemoryBudgetSpec
         [
             options.MemoryQuota / MiB, options.HistoryBytes / MiB, options.LogBytesInMemory / MiB,
             options.WaitingBytes / MiB, options.WaitingReadBytes / MiB, options.WaitingRequests,
-            options.FetchesInFlight, api.MaxRequests, api.MaxWatches,
+            options.BatchesInFlight, options.FetchesInFlight, api.MaxRequests, api.MaxWatches,
         ];
 
-        Assert.Equal([153, 38, 8, 8, 8, 16384, 8, 16384, 96], effective);
+        Assert.Equal([153, 38, 8, 8, 8, 16384, 5, 8, 16384, 96], effective);
         Assert.Equal(effective.Length, settings.Warnings.Count);
         Assert.Equal(
             "recoverkv.quota.memory: 8192MiB is too much for a node with 512MiB of memory (recoverkv.memory-limit); "
