@@ -19,6 +19,6 @@ internal interface ISharedVolume
     /// <param name="fileBytes">The estimated maximum size of its checkpoint file.</param>
     VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0);
 
-    /// <summary>Deletes kept data if that makes so many more bytes fit.</summary>
-    void MakeRoom(long bytes);
+    /// <summary>Whether so many more bytes would put kept data at risk.</summary>
+    bool WouldEvict(long bytes);
 }

@@ -137,7 +137,12 @@ internal sealed class SnapshotService(Backend backend)
         // The copies must leave space for the node's next checkpoint. etcd's format takes up to twice the space.
         Require(2 * checkpoint, (settings.Quota.Disk ?? long.MaxValue) - used);
         var copies = (settings.Etcd.HasEtcdSnapshots ? 4 : 2) * checkpoint;
-        backend.MakeRoom(copies);
+        // etcd's clients cannot warn or ask. The node's own claim already covers the next checkpoint.
+        if (backend.WouldEvict(copies - checkpoint))
+            throw Failed(
+                StatusCode.ResourceExhausted,
+                "the node's disk is too full for it beside the data that is kept for an undo; `recoverkv backup` "
+                + "needs no space there, and `recoverkv space delete --erase` gives that data up");
         Require(copies, new Volume(settings.Data).AvailableFreeSpace);
         return CheckpointFile.Open(_path);
 

@@ -48,7 +48,10 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         return new(memory, Free, (free - needed) / Sharers, (free - DiskQuota.ReserveOf(total)) / Sharers);
     }
 
-    /// <inheritdoc cref="ISharedVolume.MakeRoom"/>
+    /// <inheritdoc cref="ISharedVolume.WouldEvict"/>
+    public bool WouldEvict(long bytes) => kept.Expire() && Surplus() * Sharers < bytes;
+
+    /// <summary>Deletes kept data if that makes so many more bytes fit.</summary>
     public void MakeRoom(long bytes)
     {
         if (Surplus() < bytes) kept.GiveWay(() => Shortfalls(bytes));
@@ -144,7 +147,7 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         }
 
         /// <inheritdoc/>
-        public void MakeRoom(long bytes) => node.MakeRoom(bytes);
+        public bool WouldEvict(long bytes) => node.WouldEvict(bytes);
 
         /// <summary>What the replica has added since its node ran short. Any thread may ask.</summary>
         public long Growth(bool isShort)

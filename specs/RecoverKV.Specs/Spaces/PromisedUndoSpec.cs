@@ -63,6 +63,33 @@ public sealed class PromisedUndoSpec
         Task<CommandRun> RunAsync(string line) => CommandRun.OfAsync(Arguments(line));
     }
 
+    [NamespaceFact("--mount")]
+    public async Task A_snapshot_for_etcd_is_refused_while_it_would_evict_a_store()
+    {
+        var port = Ports.Next();
+        await using var node = new SmallVolumeNode(settings: $"etcd.enabled = on, etcd.port = {port}");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var admin = await node.StartAsync();
+        for (var i = 0; i < 64; i++) await admin.PutAsync($"{i}", new byte[MiB / 4]);
+        await admin.CheckpointAsync("node1");
+        await CreateAsync(node, "a", 24);
+        await admin.DeleteSpaceAsync("a", "a");
+        await Poll.UntilAsync(() => Task.FromResult(!node.HasOpenJournals));
+        Assert.Contains("\"blob\"", await SnapshotAsync());
+
+        node.Leave(70 * MiB);
+
+        Assert.Contains("kept for an undo", await SnapshotAsync());
+        Assert.Equal("a", node.Directories);
+
+        async Task<string> SnapshotAsync()
+        {
+            using var response = await http.PostAsync(
+                new Uri($"http://127.0.0.1:{port}/v3/maintenance/snapshot"), null);
+            return await response.Content.ReadAsStringAsync();
+        }
+    }
+
     private static async Task CreateAsync(SmallVolumeNode node, string name, int mebibytes)
     {
         var (client, value) = (await node.CreateAsync(name, 100), new byte[MiB / 4]);

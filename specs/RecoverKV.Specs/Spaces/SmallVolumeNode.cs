@@ -11,13 +11,14 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     private readonly int _port = Ports.Next();
     private readonly Process _shell;
 
-    public SmallVolumeNode(int mebibytes = 256)
+    public SmallVolumeNode(int mebibytes = 256, string settings = "")
     {
         Directory.CreateDirectory(_folder.File("data"));
         File.WriteAllText(_folder.File("node.conf"), $$"""
             recoverkv {
               node = node1, members = ["node1@127.0.0.1:{{_port}}"], data = "{{_folder.File("data")}}"
               memory-limit = 2GiB, overbook.disk = 20
+              {{settings}}
             }
             """);
         // The lines of its input start and kill the node in turn.

@@ -149,6 +149,6 @@ public sealed class DiskQuotaSpec : IDisposable
             return null;
         }
 
-        public void MakeRoom(long bytes) => throw new NotSupportedException();
+        public bool WouldEvict(long bytes) => throw new NotSupportedException();
     }
 }
