@@ -141,8 +141,9 @@ internal sealed class SnapshotService(Backend backend)
         if (backend.WouldEvict(copies - checkpoint))
             throw Failed(
                 StatusCode.ResourceExhausted,
-                "the node's disk is too full for it beside the data that is kept for an undo; `recoverkv backup` "
-                + "needs no space there, and `recoverkv space delete --erase` gives that data up");
+                "the node's disk is too full for it beside the data that is kept for an undo; "
+                + $"`recoverkv backup{backend.Settings.Remedies.SpaceArgument}` needs no space there, and "
+                + "`recoverkv space delete --erase` gives that data up");
         Require(copies, new Volume(settings.Data).AvailableFreeSpace);
         return CheckpointFile.Open(_path);
 
