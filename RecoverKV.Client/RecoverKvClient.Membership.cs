@@ -41,8 +41,9 @@ public sealed partial class RecoverKvClient
     }
 
     /// <summary>
-    /// Adds a node as an observer: a replica that serves clients, never votes and is never waited for. The node may be
-    /// started before or after this call. Adding an observer again with the same address has no effect.
+    /// Adds a node as an observer: a replica that serves clients and never votes. Only its state transfer can slow
+    /// writes. The node may be started before or after this call. Adding an observer again with the same address has no
+    /// effect.
     /// </summary>
     /// <param name="name">The id of the new node.</param>
     /// <param name="address">Its address, as <c>host:port</c>.</param>

@@ -373,8 +373,8 @@ internal static class HelpTopics
             Adds a learner and prints the command that starts it. The node may be started before or after. A learner
             does not count toward the quorum, so a mistyped address does no harm: correct it with `member update`.
 
-            With --observer, the node serves clients but never votes, and writes never wait for it. Use that for a read
-            replica, or for a copy in another region.
+            With --observer, the node serves clients but never votes, and only its state transfer can slow writes. Use
+            that for a read replica, or for a copy in another region.
             """,
             "recoverkv member add node4 10.0.0.4:4051",
             "recoverkv member add node5 db5.example.com:4051 --wait",

@@ -11,7 +11,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     public const long MinWriteRate = 32 * 1024;
 
     // The following times are in fetch timeouts. The checkpoint is kept this long for a silent peer, which may be
-    // restarting.
+    // installing its copy.
     private const int KeepFor = 300;
 
     // Writers are slowed this long for a peer that makes no progress.
@@ -47,6 +47,8 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
         // The bytes that it was sent, decaying with time.
         public (double Bytes, TimeSpan At) Sent { get; set; }
         public bool HasSlowedWriters { get; set; }
+        public bool HasLastPart { get; set; }
+        public bool MayBeInstalling => HasLastPart && Fetches == Uid.Zero;
     }
 
     /// <summary>From the host: the bytes of the journal after the checkpoint, their limit, and the checkpoint's
@@ -97,6 +99,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
         if (!_all.TryGetValue(to, out var peer) || peer.IsDisconnected) return;
         peer.Sent = (RecentBytes(peer) + bytes, context.Now);
         if (!isLastPart) return;
+        peer.HasLastPart = true;
         peer.ProgressAt = context.Now + Sizes.Checkpoint / InstallBytes * context.Options.FetchTimeout;
         KeepEntriesFor(peer);
     }
@@ -174,6 +177,8 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     private bool HasEnded(Receiver peer, TimeSpan now, int timeouts) =>
         peer.Checkpoint != checkpoints.SavedUid || log.View.IsInSync(peer.Member)
         || (log.View.Roster is not null && !log.View.Lists(peer.Member.Node))
+        // A peer gives its sender up after the same silence.
+        || (!peer.MayBeInstalling && now - Times.Max(peer.AskedAt, peer.ProgressAt) >= Patience)
         || (now >= peer.ProgressAt && now - peer.AskedAt
             >= (peer.IsDisconnected ? StateTransfer.PartTimeouts : timeouts) * context.Options.FetchTimeout);
 }

@@ -378,6 +378,7 @@ public sealed class TransfersSpec
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null)).Exactly(
             new Effect.ServeState(Node(3), new FetchState(E(1), 7, U(3000), null)));
         Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
+        kit.Core.RepairSource.Receivers.Sent(Node(3), 1, isLastPart: true);
         // A client's checkpoint or backup waits only while the peer is at work, because it may never become in-sync.
         Assert.True(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
         kit.Later(30_000);

@@ -61,6 +61,22 @@ public sealed class TransferScriptsSpec
         _cluster.Until(() => !IsHeld, 30_000);
     }
 
+    [Theory]
+    [InlineData(false, false, false)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    public void A_silent_receiver_is_given_up_unless_it_may_be_installing(bool hasAll, bool fetches, bool isHeld)
+    {
+        Start(InjectedBugs.None);
+        Advance();
+        Sender.Core.RepairSource.Receivers.Sent(Node(4), Part, isLastPart: hasAll);
+        if (fetches) Sender.Receive(4, new Fetch(_cluster.View.Epoch, 1, Range(1, 1)));
+        _cluster.Wait(29_000);
+        Assert.True(IsHeld);
+        _cluster.Wait(2000);
+        Assert.Equal(isHeld, IsHeld);
+    }
+
     [Fact]
     public void A_dead_sender_does_not_slow_writes()
     {
