@@ -9,7 +9,7 @@ internal static class Erasure
     /// <summary>The plan, with the copies that would remain.</summary>
     public static async Task<PoolChange> ForecastCopiesAsync(
         this PoolChange change, RecoverKvClient client, CancellationToken cancellation) =>
-        change with { Warnings = [.. change.Warnings, .. await FindAsync(change, client, true, cancellation)] };
+        change with { Copies = await FindAsync(change, client, true, cancellation) };
 
     /// <summary>The result, with the copies that do remain.</summary>
     public static async Task<PoolResult> AddCopiesAsync(

@@ -13,12 +13,15 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
     /// <summary>Whether the pool has made the plan. Such a pool also compares a new store with its archive.</summary>
     public bool IsByPool { get; private init; }
 
+    /// <summary>Warnings of the copies that an erasure would leave. Its result names those that it has left.</summary>
+    public IReadOnlyList<string> Copies { get; init; } = [];
+
     public ChangeSummary Summary =>
         new(Verb, Command.To ?? Command.Space!, SummaryStore.Of(Plan.Removed), SummaryStore.Of(Plan.Source))
         {
             KeptUntil = Plan.KeptUntil,
             Evicted = [.. (Plan.Evicted ?? []).Select(store => SummaryStore.Of(store)!)],
-            Warnings = Warnings,
+            Warnings = [.. Warnings, .. Copies],
         };
 
     private string Verb => Command.Action switch
@@ -76,7 +79,7 @@ internal sealed record PoolChange(PoolCommand Command, StorePlan Plan, IReadOnly
     /// <summary>Prints the new warnings of the result, and how to undo it. Returns it with all warnings.</summary>
     public PoolResult Report(Terminal terminal, PoolResult result)
     {
-        Changes.Warnings.Print(terminal, result.Warnings?.Except(Warnings));
+        Changes.Warnings.Print(terminal, result.Warnings?.Except(Warnings).Except(Copies));
         foreach (var kept in result.Kept ?? [])
             terminal.Error.WriteLine(
                 $"{Failures.Prefix}the old data is kept"

@@ -53,7 +53,8 @@ public sealed class SpaceOperationsSpec
         await NodeWithUsers.EnableAsync(pool.Admin);
         await CallAsync(host.Number, "default", "spaces", HttpStatusCode.Unauthorized);
         await CallAsync(host.Number, "open", "keys");
-        var anonymous = await pool.RunAsync("status");
+        var anonymous = await Poll.UntilAsync(
+            () => pool.RunAsync("status"), run => run.Output.Contains("healthy", StringComparison.OrdinalIgnoreCase));
         Assert.Equal((0, false), (anonymous.Code, anonymous.Output.Contains("space", StringComparison.Ordinal)));
     }
 
