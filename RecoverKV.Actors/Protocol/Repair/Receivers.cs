@@ -41,6 +41,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
 
         // Repeating a request is no progress. The time is in the future while the copy may be being installed.
         public StateCursor? After { get; set; }
+        public bool Repeats { get; set; }
         public Uid Fetches { get; set; }
         public TimeSpan ProgressAt { get; set; } = Times.Never;
 
@@ -80,7 +81,8 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     {
         _expectedUntil = Times.Never;
         if (Find(from) is not { } peer) peer = _all[from.Node] = new Receiver(from, checkpoints.SavedUid);
-        if (after is not null && !after.IsAt(peer.After)) peer.ProgressAt = context.Now;
+        peer.Repeats = after?.IsAt(peer.After) == true;
+        if (after is not null && !peer.Repeats) peer.ProgressAt = context.Now;
         (peer.After, peer.Fetches, peer.QueriedAt) = (after, Uid.Zero, context.Now);
         (peer.AskedAt, peer.BusyUntil, peer.IsDisconnected) = (context.Now, context.Now + Patience, false);
     }
@@ -97,7 +99,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     public void Sent(NodeId to, long bytes, bool isLastPart = false)
     {
         if (!_all.TryGetValue(to, out var peer) || peer.IsDisconnected) return;
-        peer.Sent = (RecentBytes(peer) + bytes, context.Now);
+        if (!peer.Repeats || peer.Fetches > Uid.Zero) peer.Sent = (RecentBytes(peer) + bytes, context.Now);
         if (!isLastPart) return;
         peer.HasLastPart = true;
         peer.ProgressAt = context.Now + Sizes.Checkpoint / InstallBytes * context.Options.FetchTimeout;
