@@ -50,7 +50,10 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>R18: whether nodes are short of CPU time.</summary>
     public bool IsLate => Grace > TimeSpan.Zero;
 
-    /// <summary>R18: what their lateness adds to the wait for one response.</summary>
+    /// <summary>R18: whether other nodes may still be starting their replicas, if all have started together.</summary>
+    public bool IsStarting => Now - StartedAt < 10 * Options.Lease;
+
+    /// <summary>R18: what lateness adds to the wait for one response.</summary>
     public TimeSpan ResponseGrace => Grace / 4;
 
     /// <summary><see cref="ProtocolOptions.ResendInterval"/>, and more while nodes are late.</summary>

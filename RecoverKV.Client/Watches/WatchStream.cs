@@ -15,6 +15,9 @@ internal sealed class WatchStream(NodeRoute node, long since)
 
     internal HashSet<OpenWatch> Watches { get; } = [];
 
+    // A node that responds late gets longer, because watches that move add to an overload.
+    private long Patience => Math.Clamp(4 * node.RoundTrip, Timing.WatchDoubt, Timing.ConnectionSilence);
+
     /// <summary>Whether its watches must go on elsewhere. That it is suspected for a read that waits is no reason yet:
     /// they would all move for it.</summary>
     internal bool HasFailed(long now)
@@ -30,7 +33,7 @@ internal sealed class WatchStream(NodeRoute node, long since)
             _doubtedAt = now;
             node.Doubt();
         }
-        else if (now - _doubtedAt >= Timing.WatchDoubt)
+        else if (now - _doubtedAt >= Patience)
         {
             node.Suspect();
             return true;

@@ -260,8 +260,10 @@ internal sealed class Campaign(
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var isRetry = failures.Synchronizations > 0;
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
+        // R18: a node that has lost power counts as alive for a moment, so its silence needs another explanation.
+        var isExplained = context.IsLate || context.IsStarting;
         var expected = Purpose.Wanted ?? newest.Members.Select(member => member.Node)
-            .Where(node => isRetry || node != newest.Sequencer || context.IsAlive(node));
+            .Where(node => isRetry || node != newest.Sequencer || (isExplained && context.IsAlive(node)));
         bool IsNear(NodeId n) => !disconnections.IsGone(n) && (!timer.HasLostSequencer || newest.InSync.Contains(n));
         NodeId[] missing = [.. expected.Where(node => !HasPromised(node) && (isRetry || IsNear(node)))];
         if (missing.Any(context.IsAlive)) wait += context.ResponseGrace;

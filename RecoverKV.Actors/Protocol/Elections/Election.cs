@@ -13,9 +13,6 @@ internal sealed class Election(
     Leadership leadership, Voter voter, QuorumDelay delay, ReadLease lease, LeaseNotes notes, Rest rest,
     Disconnections disconnections)
 {
-    // R18, in lease times: how far apart the nodes may be in starting their replicas.
-    private const int StartSpread = 10;
-
     private readonly ProtocolOptions _options = context.Options;
 
     // At most one of the two is set. During a canvass the replica still leads or follows.
@@ -56,7 +53,7 @@ internal sealed class Election(
         || (lease.IsEchoLate && context.Now - timer.LastHeartbeat < log.LeaseTime / 4));
 
     private bool MayAwaitStart => _options.Liveness is not null && log.HasView && lease.HeardView is null
-        && context.Now - context.StartedAt < StartSpread * _options.Lease && !rest.HasBeenNeeded
+        && context.IsStarting && !rest.HasBeenNeeded
         && !context.HasBug(InjectedBugs.StartNotAwaited);
 
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;

@@ -103,6 +103,8 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
             Called();
         if (!IsResting || (now < OverdueAt && !IsCutOff)) return;
         var excused = Times.Min(context.AliveFor(log.View.Sequencer), _heartbeatDueAt + context.HungAfter - now);
+        // A node's time shrinks again when a lateness ends.
+        excused = Times.Min(excused, context.Options.RestInterval);
         if (excused > TimeSpan.Zero && !IsCutOff) _until = now + excused + WakeTime;
         else Wake(context.Nodes);
         if (IsCutOff) End();

@@ -14,6 +14,7 @@ public sealed class RestScriptsSpec
     private readonly int[] _all = [1, 2, 3];
     private LinkedCores _cluster = null!;
     private Func<int, int> _lateness = _ => 0;
+    private int _cutOffAliveFor;
 
     private bool Rests => _all.Except(_cluster.CutOff).All(node => _cluster[node].Core.IsResting);
 
@@ -43,6 +44,30 @@ public sealed class RestScriptsSpec
         _lateness = _ => 1000;
         _cluster.CutOff.Add(lost);
         _cluster.Until(() => _cluster.InSync == others, within: 6000);
+    }
+
+    [Fact]
+    public void An_election_does_not_wait_for_a_silent_sequencer_whose_node_still_counts_as_alive()
+    {
+        Start();
+        _cluster.KeepWriting();
+        _cluster.Wait(12_000);
+        var promises = _cluster.Record(packet => packet.Message is Promise _);
+        _cutOffAliveFor = 1000;
+        _cluster.CutOff.Add(1);
+        _cluster.Until(() => promises.Count > 0);
+        _cluster.Until(() => _cluster.InSync == "n2 n3", within: 100);
+    }
+
+    [Fact]
+    public void A_silence_is_excused_only_while_the_node_counts_as_alive()
+    {
+        Start();
+        _cutOffAliveFor = 20_000;
+        _cluster.CutOff.Add(1);
+        MessagesAtRest(3000);
+        _cutOffAliveFor = 0;
+        _cluster.Until(() => _cluster.InSync == "n2 n3", within: 4000);
     }
 
     [Fact]
@@ -224,7 +249,9 @@ public sealed class RestScriptsSpec
     private sealed class Liveness(RestScriptsSpec spec, NodeId self) : INodeLiveness
     {
         public TimeSpan AliveFor(NodeId node) =>
-            Ms(node != self && spec._cluster?.CutOff.Any(n => Node(n) == node || Node(n) == self) == true ? 0 : 1000);
+            Ms(node != self && spec._cluster?.CutOff.Any(n => Node(n) == node || Node(n) == self) == true
+                ? spec._cutOffAliveFor
+                : 1000);
 
         public TimeSpan LatenessOf(NodeId node) => Ms(spec._lateness(node.Name[^1] - '0'));
     }
