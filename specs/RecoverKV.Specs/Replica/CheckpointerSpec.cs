@@ -79,11 +79,11 @@ public sealed class CheckpointerSpec : TestKit
     [InlineData(6, 0, false)]
     [InlineData(6, 30_000, true)]
     [InlineData(9, 0, true)]
-    public void The_journal_may_reach_twice_its_limit_for_a_peer_that_advances(int times, int silence, bool begins)
+    public void The_journal_may_reach_twice_its_limit_for_a_peer_that_advances(int times, int stall, bool begins)
     {
         var checkpointer = Create(_kit, bytes: _kit.Core.State.AppliedBytes / times);
-        _kit.Receive(3, new FetchState(E(1), 1, Uid.Zero, new(default, "k"u8.ToArray())));
-        _kit.Later(silence);
+        for (var id = 1; id <= 2; id++, _kit.Later(stall / 2))
+            _kit.Receive(3, new FetchState(E(1), id, Uid.Zero, new(default, "k"u8.ToArray())));
         checkpointer.Tick(_kit.Now);
         Assert.Equal(begins, !checkpointer.IsSettled);
     }
