@@ -58,6 +58,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>Messages that wait to be sent to one peer.</summary>
     public long PeerLink => OfWrites(16, 4L * FrameSize, 64 * MiB);
 
+    /// <summary>The largest write. It is copied for the journal, for each peer and for the key history.</summary>
+    public long MaxWrite => 2 * Math.Max(Limit, 2 * Base) / FramesInLimit;
+
     /// <summary>Writes that wait for a uid.</summary>
     public long WaitingWrites => OfWrites(32, 2 * Frame, 64 * MiB);
 
@@ -95,7 +98,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public int Connections => (int)Share(256 * KiB, 1024, int.MaxValue);
 
     // The frame size, as far as this limit affords buffers of several frames.
-    private long Frame => Math.Min(FrameSize, Math.Max(Limit, 2 * Base) / FramesInLimit);
+    private long Frame => Math.Min(FrameSize, MaxWrite / 2);
 
     private long MinMessages => Math.Max(2L * FrameSize, 4 * Frame);
 
@@ -133,13 +136,15 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
         if (given > machine)
             read.Warn(Path, $"this process has only {SettingsReader.ShowSize(machine)}, which is used instead");
         var limit = Math.Min(given ?? machine / sharers, machine);
+        var budget = new MemoryBudget(limit, frameSize) { IsExplicit = given is not null };
         // It cannot be lowered, because all nodes must agree on it.
-        if (FramesInLimit * frameSize > Math.Max(limit, 2 * Base))
+        if (frameSize > budget.Frame)
             read.Warn(
                 "frame-size",
                 $"many messages of this size at once need {FramesInLimit * frameSize / MiB}MiB of memory, but this "
-                + $"node has {limit / MiB}MiB (recoverkv.{Path})");
-        return new MemoryBudget(limit, frameSize) { IsExplicit = given is not null };
+                + $"node has {limit / MiB}MiB (recoverkv.{Path}); as the sequencer, it refuses writes above "
+                + $"{budget.MaxWrite / MiB}MiB");
+        return budget;
     }
 
     private void WarnOfExcess(SettingsReader read, string path, string given, string used) => read.Warn(

@@ -427,6 +427,7 @@ public sealed partial record NodeSettings
             ElectionRankDelay = read.Duration("election-rank-delay"),
             ElectionJitter = read.Duration("election-jitter"),
             CampaignTimeout = read.Duration("campaign-timeout"),
+            MaxWriteBytes = memory.MaxWrite < frameSize ? memory.MaxWrite : long.MaxValue,
             ResendInterval = read.Duration("resend-interval"),
             FetchTimeout = read.Duration("fetch-timeout"),
             BatchRequests = requests,

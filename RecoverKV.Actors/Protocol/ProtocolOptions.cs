@@ -93,6 +93,9 @@ public sealed record ProtocolOptions
     /// <summary>R8: by how much a member may delay a write beyond a majority, on average, and stay in-sync.</summary>
     internal TimeSpan ToleratedDelay { get; init; } = TimeSpan.FromMilliseconds(30);
 
+    /// <summary>The largest request whose copies fit into the node's memory.</summary>
+    internal long MaxWriteBytes { get; init; } = long.MaxValue;
+
     /// <summary>R8: the time over which delays are averaged, and the unit of the pauses between view changes.</summary>
     internal TimeSpan Window => Times.Max(SilenceLimit, 10 * HeartbeatInterval);
 

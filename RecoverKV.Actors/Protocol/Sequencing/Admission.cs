@@ -127,6 +127,12 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     {
         if (AccessRules.WritesReservedKeys(caller.Share.Principal, request))
             return (WriteStatus.Invalid, AccessRules.ReservedKeys);
+        if (request.Encoded.Length > context.Options.MaxWriteBytes)
+        {
+            return (WriteStatus.Full, $"{context.Self.Node} has memory only for writes of up to "
+                + $"{context.Options.MaxWriteBytes >> 20} MiB (recoverkv.memory-limit)");
+        }
+
         // The members of the next view are not known yet, or the log has yet to say where key history begins.
         if (request.NeedsNewBuild && (conditions.View is null || conditions.Status.LacksHistory))
             return (WriteStatus.Busy, null);

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Specs.Memory;
 
@@ -80,6 +81,19 @@ public sealed class MemoryBudgetSpec
         Assert.StartsWith(
             "recoverkv.memory-limit: this process has only", With("memory-limit = 1000TiB").Warnings.Single());
         Assert.Equal(Machine, With("memory-limit = 1000TiB").Memory.Limit);
+    }
+
+    [Fact]
+    public void A_write_that_the_frames_allow_but_the_memory_does_not_is_refused()
+    {
+        var settings = With("memory-limit = 256MiB\nframe-size = 64MiB");
+        Assert.Equal(8 * MiB, settings.ProtocolOptions(Guid.Empty, 1, 1).MaxWriteBytes);
+        var cluster = new Protocol.LinkedCores(1, change: options => options with { MaxWriteBytes = 1000 });
+        var large = WriteRequestCodec.Create(0, 1, 0, [Protocol.Given.Put("k", new string('v', 1000))]);
+
+        cluster.Submit(large);
+
+        Assert.Equal(WriteStatus.Full, cluster.ResponseTo(large).Status);
     }
 
     [Fact]
