@@ -94,6 +94,9 @@ internal enum InjectedBugs
     /// <summary>R10: the sequencer ignores the write rate that the sender of a state asks for.</summary>
     WritersNotSlowed,
 
+    /// <summary>R3: a replica outside the in-sync set is sent every batch, however few of them arrive.</summary>
+    SlowLinkFlooded,
+
     /// <summary>R10: writers are slowed for a receiver that makes no progress.</summary>
     StalledReceiverSlows,
 

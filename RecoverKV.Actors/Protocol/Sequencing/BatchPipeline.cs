@@ -38,6 +38,12 @@ internal sealed class BatchPipeline(
     /// <summary>How long the last commit took.</summary>
     public TimeSpan CommitTime { get; private set; }
 
+    /// <summary>The latest heartbeat round that has begun.</summary>
+    public long Round { get; set; }
+
+    /// <summary>R10: the last uid that this node's journal no longer has.</summary>
+    public Uid Truncated { get; set; }
+
     /// <summary>The commit point.</summary>
     public Uid Committed { get; private set; } = committed;
 
@@ -63,13 +69,19 @@ internal sealed class BatchPipeline(
             foreach (var follower in followers.All)
             {
                 follower.SendingAfter(context.Now, Last);
-                if (follower != followers.Own && (!follower.HasLeft || follower.IsInSync))
+                if (follower != followers.Own && (follower.IsInSync || TryOffer(follower, batch, bytes)))
                     context.Send(follower.Member.Node, append);
             }
 
             Last = batch.Last;
         }
     }
+
+    // A replica outside the in-sync set fetches what it is not sent. One that needs a state transfer gets nothing, so
+    // that its link is free for that.
+    private bool TryOffer(FollowerProgress follower, Batch batch, long bytes) => !follower.HasLeft
+        && (context.HasBug(InjectedBugs.SlowLinkFlooded)
+            || (follower.Contiguous >= Truncated && follower.Window.TryAdd(follower, Round, batch.First, bytes)));
 
     /// <summary>R10: adjusts the brake, and sends what it has held back long enough.</summary>
     public void Pace(TimeSpan silenceLimit)

@@ -28,6 +28,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>The highest uid on its disk.</summary>
     public Uid Highest { get; private set; }
 
+    public Sequencing.SendWindow Window { get; } = new();
+
     /// <summary>When it last acknowledged anything.</summary>
     public TimeSpan HeardAt { get; private set; } = now;
 

@@ -71,7 +71,7 @@ internal sealed class LedView
     /// <summary>R5: begins a heartbeat round.</summary>
     public void SendHeartbeats(PaceMonitor pace, ReturnPolicy returns, TimeSpan rest)
     {
-        var round = Rounds.BeginRound(rest);
+        var round = Batches.Round = Rounds.BeginRound(rest);
         // R18: without writes there is no delay to measure, and a survey would only add to an overload.
         if (_context.IsLate || (Followers.Own.MayRest && !Followers.HasLearner)) pace.SkipRound();
         else pace.BeginRound(this, round);

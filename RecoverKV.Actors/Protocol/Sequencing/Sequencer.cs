@@ -192,6 +192,7 @@ internal sealed class Sequencer
         if ((isHeartbeatDue || view.Rounds.IsRoundDue) && !_policy.ShouldKeepSilent(view))
             _heartbeats.Send(view, IsQuiet);
         RefuseIfBlocked(view);
+        view.Batches.Truncated = _replica.Truncated;
         view.Batches.Resend();
         view.Batches.Pace(view.SilenceLimit);
         if (_policy.Excluded(view, _replica) is var excluded && !excluded.AsSpan().SequenceEqual(view.Excluded))

@@ -89,7 +89,7 @@ public sealed class MemoryBudgetSpec
         var settings = With("memory-limit = 256MiB\nframe-size = 64MiB");
         Assert.Equal(8 * MiB, settings.ProtocolOptions(Guid.Empty, 1, 1).MaxWriteBytes);
         var cluster = new Protocol.LinkedCores(1, change: options => options with { MaxWriteBytes = 1000 });
-        var large = WriteRequestCodec.Create(0, 1, 0, [Protocol.Given.Put("k", new string('v', 1000))]);
+        var large = WriteRequestCodec.Create(1, 1, 0, [Protocol.Given.Put("k", new string('v', 1000))]);
 
         cluster.Submit(large);
 

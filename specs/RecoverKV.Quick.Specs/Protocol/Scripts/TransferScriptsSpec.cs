@@ -125,6 +125,30 @@ public sealed class TransferScriptsSpec
         bug.Causes("a checkpoint that is kept for nobody", IsHeld);
     }
 
+    [Theory]
+    [ScriptOf(InjectedBugs.SlowLinkFlooded)]
+    internal void Batches_do_not_pile_up_on_the_link_of_a_replica_outside_the_in_sync_set(InjectedBugs bug)
+    {
+        Start(bug);
+        var isJammed = false;
+        var sent = _cluster.Record(
+            packet => packet is { To: 3, Message: Append _ },
+            isLost: packet => packet.From == 3 && (isJammed || packet.Message is Promise _));
+        _cluster.BeginViewChange();
+        _cluster.Until(() => _cluster.InSync == "n1 n2");
+        _cluster.UntilNextView();
+        _cluster.Wait(300);
+        isJammed = true;
+        Run(6000, () => { });
+        var writes = sent.Sum(packet => ((Append)packet.Message).Batch.Requests.Count);
+        Assert.True(writes > 400);
+        bug.Causes("a queue without a bound", writes > 440);
+        isJammed = false;
+        sent.Clear();
+        Run(2000, () => { });
+        Assert.NotEmpty(sent);
+    }
+
     private void Start(InjectedBugs bug, int sender = 2)
     {
         _cluster = new LinkedCores(3, waiting: 1, bug: bug) { CutOff = { 4 } };
