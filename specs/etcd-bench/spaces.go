@@ -123,7 +123,7 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	return figures, err
 }
 
-// putInSpace repeats a put at the first node until it succeeds, for at most a minute.
+// putInSpace repeats a put at the first node until it succeeds, for at most five minutes.
 func (c *cluster) putInSpace(ctx context.Context, space int) error {
 	return c.askSpace(ctx, space, "/v3/kv/put", `{"key": "aw==", "value": "dg=="}`, &struct{}{})
 }

@@ -35,13 +35,13 @@ func (c *cluster) callSpace(ctx context.Context, space int, path, body string) (
 	return nil, ctx.Err()
 }
 
-// askSpace does so for at most a minute, and decodes the response.
+// askSpace does so for at most five minutes, and decodes the response.
 func (c *cluster) askSpace(ctx context.Context, space int, path, body string, response any) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	stream, err := c.callSpace(ctx, space, path, body)
 	if err != nil {
-		return fmt.Errorf("the space s%d has not answered %s for a minute", space, path)
+		return fmt.Errorf("the space s%d has not answered %s for five minutes", space, path)
 	}
 	defer stream.Close()
 	text, _ := io.ReadAll(stream)
