@@ -196,6 +196,9 @@ public sealed record ProtocolOptions
     /// deletion would otherwise let the same memory be filled twice.</summary>
     internal long HistoryBesideQuota { get; init; } = long.MaxValue;
 
+    /// <summary>R13: the host's time of day, in Unix seconds, for the stamps of revisions; null for none.</summary>
+    internal Func<uint>? WallClock { get; init; }
+
     /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
     internal int DeletesPerStep { get; init; } = 512;
 

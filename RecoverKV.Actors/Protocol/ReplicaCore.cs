@@ -395,7 +395,9 @@ public sealed partial class ReplicaCore
     /// <summary>What it holds in memory.</summary>
     internal MemoryUse MemoryUse => new(State.Bytes, State.History.Bytes, _parts.Log.Entries.BytesInMemory)
     {
-        Compactable = State.Compacted < State.Revision ? State.History.KeptBytes : 0,
+        // A large delete is kept with its tombstones. Those of compacted changes are only gone after the sweep.
+        Compactable = State.Compacted == State.Revision ? 0
+            : State.History.KeptBytes + (State.History.IsSwept ? State.Keys.HistoryBytes - State.History.Bytes : 0),
         IsInSync = _parts.Log.IsInSync,
     };
 

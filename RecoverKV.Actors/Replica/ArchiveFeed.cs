@@ -107,7 +107,7 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
         var marks = _marks.Covering(range.First.Value, range.Last.Value);
         if (range.First >= log.MemoryFrom)
         {
-            sender.Tell(Copy(range.Count, i => log[range.First + i].Encoded, read.MaxBytes, marks));
+            sender.Tell(Copy(range.Count, i => log[range.First + i], read.MaxBytes, marks));
         }
         else if (log.FactsFrom(range.First, range.Last, read.MaxBytes) is { } facts)
         {
@@ -126,10 +126,10 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
         var facts = await _journal.ReadAsync(asked.FirstFact, asked.LastFact).ConfigureAwait(false);
         var entries = EntryRun.Select(asked, facts, Batch.MostRequests, long.MaxValue)
             .SelectMany(batch => ((EntryRun)batch.Requests).Entries).ToList();
-        return Copy(entries.Count, i => entries[i].Encoded, maxBytes, marks);
+        return Copy(entries.Count, i => entries[i], maxBytes, marks);
     }
 
-    private static Run Copy(long available, Func<int, ReadOnlyMemory<byte>> entryAt, int maxBytes, List<LogMark> marks)
+    private static Run Copy(long available, Func<int, LogEntry> entryAt, int maxBytes, List<LogMark> marks)
     {
         var (count, size) = (0, 0);
         while (count < available && size < maxBytes) size += sizeof(int) + entryAt(count++).Length;
@@ -137,7 +137,7 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
         var free = bytes.AsSpan();
         for (var i = 0; i < count; i++)
         {
-            var entry = entryAt(i).Span;
+            var entry = entryAt(i);
             BinaryPrimitives.WriteInt32LittleEndian(free, entry.Length);
             entry.CopyTo(free[sizeof(int)..]);
             free = free[(sizeof(int) + entry.Length)..];

@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.Replica;
 internal readonly record struct LogMark(long Uid, long Revision, ulong Digest, long Time, bool IsCoarse = false);
 
 /// <summary>
-/// When a replica applied its log, since entries carry no wall time. It keeps the last mark of each
+/// When a replica applied its log, more precisely than its entries say. It keeps the last mark of each
 /// <see cref="Precision"/>. When the list is full, every second mark of its older half is dropped. Not thread-safe.
 /// </summary>
 internal sealed class LogMarks

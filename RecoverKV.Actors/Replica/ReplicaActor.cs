@@ -111,6 +111,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             LogBytesKept = Math.Min(options.LogBytesKept, share),
             HistoryBytes = Math.Min(options.HistoryBytes, share),
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
+            WallClock = static () => uint.CreateSaturating(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
             StepsOnTick = false,
             EmbedsSequencer = false,
             Campaigns = _host.Runtime.Campaigns,

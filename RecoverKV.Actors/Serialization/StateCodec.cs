@@ -82,7 +82,7 @@ internal static class StateCodec
             Keys = { Capacity = m.Keys.Count },
             Rows = [.. m.Rows.Select(row => KeyRow.Of(row.Memory))],
             Leases = [.. m.Leases.Select(FromProto)],
-            History = [.. m.History.Select(row => new HistoryRow(row.First, row.Last, row.Changes.Memory))],
+            History = [.. m.History.Select(FromProto)],
         };
         part.Keys.AddRange(m.Keys.Select(FromProto));
         part.Sessions.AddRange(m.Sessions.Select(FromProto));
@@ -116,8 +116,16 @@ internal static class StateCodec
         ? new LeaseRecord(Id: m.Id, Granted: m.Granted, TimeToLive: m.TimeToLive, CountedFrom: m.CountedFrom)
         : throw new FormatException("A lease has a negative clock reading.");
 
-    private static Peer.HistoryRow ToProto(HistoryRow row) =>
-        new() { First = row.First, Last = row.Last, Changes = Protobuf.Wrap(row.Bytes) };
+    private static Peer.HistoryRow ToProto(HistoryRow row) => new()
+    {
+        First = row.First,
+        Last = row.Last,
+        Changes = Protobuf.Wrap(row.Bytes),
+        Stamps = Protobuf.Wrap(StampCodec.Encode(row.Stamps)),
+    };
+
+    private static HistoryRow FromProto(Peer.HistoryRow m) =>
+        new(m.First, m.Last, m.Changes.Memory) { Stamps = StampCodec.Decode(m.Stamps.Memory) };
 
     private static Peer.AccessRecord ToProto(AccessRecord record) =>
         new() { Id = record.Id, Record = Protobuf.Wrap(record.Bytes) };

@@ -29,7 +29,12 @@ internal static class WireTypes
         var mark = writer.Begin(field);
         writer.Int(1, batch.Epoch.Value);
         writer.Int(2, batch.First.Value);
-        for (var i = 0; i < batch.Requests.Count; i++) writer.AlwaysBytes(3, batch.EntryAt(i).Encoded.Span);
+        for (var i = 0; i < batch.Requests.Count; i++)
+        {
+            var entry = batch.EntryAt(i);
+            entry.CopyTo(writer.Reserve(3, entry.Length));
+        }
+
         writer.End(mark);
     }
 
@@ -44,7 +49,9 @@ internal static class WireTypes
             {
                 case 1: epoch = reader.Int(); break;
                 case 2: first = reader.Int(); break;
-                case 3: ClientLimits.Add(requests, WriteRequestCodec.Decode(reader.Bytes()), Batch.MostRequests); break;
+                case 3:
+                    ClientLimits.Add(requests, WriteRequestCodec.DecodeEntry(reader.Bytes()), Batch.MostRequests);
+                    break;
                 default: reader.Skip(); break;
             }
         }

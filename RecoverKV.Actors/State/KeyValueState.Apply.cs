@@ -15,6 +15,7 @@ public sealed partial class KeyValueState
     private const int SweptChanges = 16;
 
     private PausedCommand? _paused;
+    private long _bytesBefore;
 
     /// <summary>A command that is partly applied, and what readers see until it is complete.</summary>
     private sealed record PausedCommand(CommandRun Run, long Point, int Count, ulong Digest);
@@ -24,6 +25,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The number of the last change of the requests up to <see cref="Applied"/>.</summary>
     internal long LastAppliedChange => _paused?.Point ?? _keys.History.Last;
+
+    /// <summary>The bytes that the paused request has deleted so far.</summary>
+    internal long PartlyDeleted => IsPaused ? _bytesBefore - Bytes : 0;
 
     private long AppliedPoint =>
         _paused is null || HasBug(InjectedBugs.PartialDeleteVisible) ? KeySpace.Newest : _paused.Point;
@@ -72,6 +76,7 @@ public sealed partial class KeyValueState
         if (!isOwn && rules.Check(request) is { } denial)
             return Complete(uid, request, forget, point, WriteStatus.Invalid, [], null, denial);
         _leases.Writer = rules.Rights;
+        _bytesBefore = Bytes;
         if (request.Command is { } command)
         {
             var run = new CommandRun(this, uid, command, maxBytes);
@@ -95,7 +100,7 @@ public sealed partial class KeyValueState
         TransactionOutcome? outcome, Denial? denial)
     {
         // All changes of a request are one revision.
-        if (_keys.History.Last > point) Revision++;
+        if (_keys.History.Last > point) History.Stamps.Add(++Revision, request, _bytesBefore - Bytes);
         if (LacksHistory) CompactAll();
         var answer = new WriteAnswer(
             request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)

@@ -25,6 +25,7 @@ internal sealed class InitPlan
         _nodes = IsNewCluster ? [] : directory.ReadNodes();
         _named = named;
         ReplacesEtcd = IsNewCluster ? named.Any(node => node.FromEtcd is not null) : directory.ReplacesEtcd;
+        if (IsNewCluster && !ReplacesEtcd) _settings = settings = NodeFile.WeekOfHistory + settings;
         // If etcd has authentication enabled, it has the user root.
         _administrator = !IsNewCluster ? directory.Administrator
             : administrator ?? (ReplacesEtcd ? Principal.Root : ClusterDirectory.Admin);

@@ -28,6 +28,9 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
     /// <summary>Where the bundle's script installs it, with the certificates.</summary>
     public const string InstallDirectory = "/etc/recoverkv";
 
+    /// <summary>The line that a new cluster gets. The default stays short for the sake of existing ones.</summary>
+    public const string WeekOfHistory = "recoverkv.history.keep-time = 168h\n";
+
     /// <summary>Null unless the node replaces a member of etcd.</summary>
     public EtcdInheritance? FromEtcd { get; init; }
 

@@ -7,6 +7,8 @@ namespace RecoverKV.Host.LocalCluster;
 /// <summary>The folder above the nodes' data folders, held by one <c>recoverkv up</c> at a time.</summary>
 internal sealed class DataFolder : IDisposable
 {
+    private const string WeekMarker = "week-of-history";
+
     private readonly FileStream _lock;
 
     private DataFolder(FileStream @lock) => _lock = @lock;
@@ -26,6 +28,7 @@ internal sealed class DataFolder : IDisposable
                 if (options.Fresh) DeletedByFresh(options).ForEach(DirectoryContents.Delete);
                 else if (options.Changed is null) CheckSize(path, options.Nodes);
                 if (options.Changed is null) ChangedMembership.Delete(path);
+                if (NodeFolders(path).Count == 0) File.WriteAllBytes(Path.Combine(path, WeekMarker), []);
                 // A partition is for the tests of one run.
                 foreach (var node in NodeFolders(path)) Actors.Storage.DataFolder.LiftHealFrom(node);
                 return folder;
@@ -41,6 +44,9 @@ internal sealed class DataFolder : IDisposable
             throw new CommandFailedException($"cannot use the data directory {path}: {e.Message}");
         }
     }
+
+    /// <summary>Whether the cluster keeps a week of key history. One that 0.5.0 created keeps the default.</summary>
+    public static bool KeepsWeek(string path) => File.Exists(Path.Combine(path, WeekMarker));
 
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();

@@ -39,6 +39,7 @@ internal static class NodeConfigFile
         if (options.ChaosSecret.Length > 0)
             text.Append("  chaos-secret = ").Append(Quote(options.ChaosSecret)).Append('\n');
         text.Append("  secret = ").Append(Quote(options.Secret)).Append('\n');
+        if (DataFolder.KeepsWeek(options.Data)) text.Append("  history.keep-time = 168h\n");
         AppendTls(text, node, options.Certificates);
         AppendActorApi(text, options.ActorPortOf(node));
         AppendEtcdApi(text, node, all, options);

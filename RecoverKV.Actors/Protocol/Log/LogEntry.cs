@@ -22,13 +22,15 @@ public readonly record struct LogEntry(
         _ => 0,
     };
 
+    private readonly uint _time = Decoded?.Time ?? 0;
+
     /// <summary>That of a request.</summary>
     public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request, request.NeedsNewBuild)
     {
     }
 
     /// <summary>Its request.</summary>
-    public WriteRequest Request => Decoded ?? WriteRequestCodec.Decode(Encoded);
+    public WriteRequest Request => Decoded ?? WriteRequestCodec.Decode(Encoded).At(_time);
 
     /// <summary>Roughly what it takes in memory.</summary>
     public int Size => Encoded.Length + Overhead;
@@ -38,4 +40,14 @@ public readonly record struct LogEntry(
         _commandVersion > 0 ? _commandVersion : NeedsNewBuild ? Header.CommandsVersion : Header.OldestVersion;
 
     internal bool IsNone => Encoded.IsEmpty;
+
+    /// <summary>Its size in messages, the journal and the archive, where its time follows its request.</summary>
+    internal int Length => Encoded.Length + (_time == 0 ? 0 : WriteRequestCodec.TimeBytes);
+
+    /// <summary>Writes those <see cref="Length"/> bytes.</summary>
+    internal void CopyTo(Span<byte> to)
+    {
+        Encoded.Span.CopyTo(to);
+        if (_time != 0) WriteRequestCodec.WriteTime(to[Encoded.Length..], _time);
+    }
 }

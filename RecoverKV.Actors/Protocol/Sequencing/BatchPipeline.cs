@@ -60,6 +60,8 @@ internal sealed class BatchPipeline(
         {
             var (requests, bytes) = queue.DequeueBatch(Math.Min(_options.BatchBytes, _brake.BatchBytes));
             _brake.Sent(bytes);
+            if (_options.WallClock?.Invoke() is { } time)
+                for (var i = 0; i < requests.Count; i++) requests[i] = requests[i].At(time);
             var batch = new Batch(view.Epoch, Last.Next, requests);
             var append = new Append(view.Epoch, batch, Committed);
             _inFlight.Enqueue((batch, bytes, context.Now));

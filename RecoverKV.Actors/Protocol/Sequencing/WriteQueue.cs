@@ -100,6 +100,8 @@ internal sealed class WriteQueue(ProtocolContext context)
             requests.Add(First.Dequeue());
             CountQueued(next, -1);
             bytes += next.Encoded.Length;
+            // The batch must still fit into a frame once each entry has its time.
+            if (_options.WallClock is not null) maxBytes -= WriteRequestCodec.TimeBytes;
         }
 
         return (requests, bytes);

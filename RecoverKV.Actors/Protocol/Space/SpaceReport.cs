@@ -46,6 +46,12 @@ internal readonly record struct SpaceReport(
 
     private long MaxMemory => Allowed ?? MemoryQuota;
 
+    /// <summary>By how much the key history may grow before writes would wait for its memory, or the disk would be
+    /// nearly full; negative beyond that.</summary>
+    public long HistoryRoom => (long)Int128.Min(
+        (Int128)MaxMemory + HistoryBesideQuota - Usage.Memory - Usage.History,
+        MaxCheckpoint / 8 * 7 - Usage.Checkpoint);
+
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
         (Usage.Memory >= MaxMemory ? Lack.Memory : Lack.None)

@@ -28,6 +28,9 @@ internal sealed class Upkeep(
 
     private TimeSpan? ClockEntryDueIn => machine.Leases.ClockEntryDueIn(context.Now, context.ResponseGrace);
 
+    private bool IsDiskFull =>
+        quota.IsDiskFull || leadership.Status?.Shortages.Any(member => member.Lacks.HasFlag(Lack.Disk)) == true;
+
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 
     /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
@@ -46,7 +49,7 @@ internal sealed class Upkeep(
 
         // Another sequencer may have answered keep-alives until the view became active.
         machine.Leases.Begin(status.ActiveAt);
-        machine.Compaction.Begin();
+        machine.Compaction.Begin(context.Now, context.Options.WallClock?.Invoke());
     }
 
     /// <summary>This node's sequencer has assigned uids.</summary>
@@ -78,7 +81,8 @@ internal sealed class Upkeep(
     {
         machine.Leases.Observe(context.Now);
         machine.Compaction.Sweep();
-        if (leadership.Status is { } status && !service.IsLeaving) ProposeCleanUp(status);
+        machine.Compaction.SetRoom(quota.Report.HistoryRoom, IsDiskFull);
+        if (leadership.Status is not null && !service.IsLeaving) ProposeCleanUp();
         if (leadership.IsLeading && _clockEntry?.Uid <= log.Committed)
         {
             _clockEntry = null;
@@ -101,12 +105,11 @@ internal sealed class Upkeep(
         return Times.Max(shortest, Times.Min(longest, ClockEntryDueIn ?? longest));
     }
 
-    private void ProposeCleanUp(SequencerOutput.Status status)
+    private void ProposeCleanUp()
     {
         List<WriteRequest> proposals = machine.Leases.Expired(context.Now) is { } expired ? [expired] : [];
-        var isDiskFull = quota.IsDiskFull || status.Shortages.Any(member => member.Lacks.HasFlag(Lack.Disk));
         if (quota.HasExcessHistory) OnExcessHistory();
-        machine.Compaction.Propose(context.Now, IsCaughtUp, isDiskFull, proposals);
+        machine.Compaction.Propose(context.Now, IsCaughtUp, IsDiskFull, proposals);
         if (proposals.Count > 0) leadership.Propose(proposals);
     }
 

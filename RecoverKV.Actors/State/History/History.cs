@@ -73,6 +73,9 @@ internal sealed class History
     /// <summary>The approximate memory used, including compacted changes that are not yet freed.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The time, author and cause of each revision.</summary>
+    public RevisionStamps Stamps { get; } = new();
+
     // More than the real size. Earlier versions count 24 bytes, and the amount of retained history must not change.
     private const int EntryBytes = 24;
 
@@ -200,7 +203,11 @@ internal sealed class History
     }
 
     /// <summary>Compacts the changes below this revision. <see cref="Sweep"/> frees their memory later.</summary>
-    public void Compact(long revision) => First = LastOf(revision - 1) + 1;
+    public void Compact(long revision)
+    {
+        First = LastOf(revision - 1) + 1;
+        Stamps.Compact(revision);
+    }
 
     /// <summary>Whether <see cref="Sweep"/> has nothing left to do.</summary>
     public bool IsSwept => _from >= First;
@@ -242,7 +249,8 @@ internal sealed class History
             var segment = _segments[entry.Segment - _firstSegment];
             var first = next;
             next = LastIn(entry.Segment, next) + 1;
-            rows.Add(new HistoryRow(first, next - 1, segment.Bytes[entry.Offset..segment.Used]));
+            var stamps = StampRun.Covering(Stamps.Runs, RevisionOf(first), RevisionOf(next - 1));
+            rows.Add(new HistoryRow(first, next - 1, segment.Bytes[entry.Offset..segment.Used]) { Stamps = stamps });
         }
 
         return rows;
@@ -309,6 +317,7 @@ internal sealed class History
 
         if (Last != row.Last)
             throw new FormatException("a key history row does not contain the changes that it declares");
+        if (Last >= row.First) Stamps.Restore(row.Stamps, RevisionOf(row.First), RevisionOf(Last));
     }
 
     // Measures as many changes as fit in the spans, and returns their count.

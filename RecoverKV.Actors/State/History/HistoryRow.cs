@@ -9,6 +9,13 @@ namespace RecoverKV.Actors.State;
 /// <param name="Bytes">Their bytes, which never change.</param>
 internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory<byte> Bytes)
 {
+    /// <summary>The stamps of their revisions, which the checksum leaves out; empty if those are unknown.</summary>
+    public StampRun[] Stamps { get => field ?? []; init; }
+
+    /// <summary>An upper bound of its size in a message.</summary>
+    public long Size => Bytes.Length + (long)Stamps.Length * StampRun.Bytes
+        + Stamps.Select(run => run.Stamp.User).Distinct().Sum(user => user is null ? 0 : 3L * (user.Length + 1));
+
     public ulong Checksum
     {
         get
@@ -27,15 +34,25 @@ internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory
     /// <exception cref="FormatException">It is malformed.</exception>
     public HistoryRow Cut(long from, long maxBytes)
     {
-        var (number, begin, at) = (First, 0, 0);
+        var row = CutChanges(from, maxBytes);
+        while (row.Last > from && row.Size > maxBytes) row = row.CutChanges(from, row.Bytes.Length / 2);
+        return row;
+    }
+
+    private HistoryRow CutChanges(long from, long maxBytes)
+    {
+        var (number, begin, last, at) = (First, 0, 0, 0);
         for (; at < Bytes.Length; number++)
         {
             if (number == from) begin = at;
             var length = Change.Measure(Bytes.Span[at..]).Length;
             if (number > from && at + length - begin > maxBytes) break;
-            at += length;
+            (last, at) = (at, at + length);
         }
 
-        return new HistoryRow(from, number - 1, Bytes[begin..at]);
+        var row = new HistoryRow(from, number - 1, Bytes[begin..at]);
+        if (Stamps.Length == 0) return row;
+        var (oldest, newest) = (Change.Read(Bytes[begin..]), Change.Read(Bytes[last..]));
+        return row with { Stamps = StampRun.Covering(Stamps, oldest.Revision, newest.Revision) };
     }
 }

@@ -109,8 +109,8 @@ internal sealed class KeySpace
         if (_deleted.Find(key) is >= 0 and var slot && _deleted.Change(slot) == change) _deleted.Remove(slot);
     }
 
-    /// <summary>The approximate memory used by the history and the tombstones.</summary>
-    public long HistoryBytes => History.Bytes + _deleted.Bytes;
+    /// <summary>The approximate memory used by the history, its stamps and the tombstones.</summary>
+    public long HistoryBytes => History.Bytes + History.Stamps.Bytes + _deleted.Bytes;
 
     /// <summary>A key at a point; null if it was absent.</summary>
     public KeyRecord? Find(Key key, long point = Newest)

@@ -152,7 +152,8 @@ internal sealed class CheckpointFile : IDisposable
         BeginChanges(keepsKeys: !all);
         if (!all) return;
         JournalFile.Execute(
-            _connection, "DELETE FROM blocks; DELETE FROM sessions; DELETE FROM leases; DELETE FROM history");
+            _connection,
+            "DELETE FROM blocks; DELETE FROM sessions; DELETE FROM leases; DELETE FROM history; DELETE FROM stamps");
         if (HasAccess(_connection)) JournalFile.Execute(_connection, "DELETE FROM access");
     }
 
@@ -163,6 +164,7 @@ internal sealed class CheckpointFile : IDisposable
         if (format == 1) JournalFile.Execute(_connection, CheckpointSchema.Second);
         if (format < FirstWithBlocks) ConvertToBlocks(keepsKeys);
         if (format < CheckpointSchema.FirstWithLeaseAges) JournalFile.Execute(_connection, CheckpointSchema.LeaseAges);
+        JournalFile.Execute(_connection, StampRows.Create);
     }
 
     private void ConvertToBlocks(bool keepsKeys)
@@ -253,6 +255,7 @@ internal sealed class CheckpointFile : IDisposable
     {
         JournalFile.Execute(_connection, string.Create(
             CultureInfo.InvariantCulture, $"DELETE FROM history WHERE last < {_historyFrom}"));
+        JournalFile.Execute(_connection, StampRows.DeleteCompacted);
         head.Write(_connection);
         CheckFreeSpace();
         // The commit survives a process crash at once, and a power loss once the write-ahead log is synced. Only then
@@ -376,12 +379,14 @@ internal sealed class CheckpointFile : IDisposable
 
     private void Put(in HistoryRow row)
     {
+        var checksum = (long)row.Checksum;
         _history ??= Prepare("INSERT OR REPLACE INTO history VALUES (?, ?, ?, ?)");
         raw.sqlite3_bind_int64(_history, 1, row.First);
         raw.sqlite3_bind_int64(_history, 2, row.Last);
         CheckpointRows.BindBytes(_history, 3, row.Bytes.Span);
-        raw.sqlite3_bind_int64(_history, 4, (long)row.Checksum);
+        raw.sqlite3_bind_int64(_history, 4, checksum);
         CheckpointRows.Run(_connection, _history);
+        StampRows.Put(_connection, row, checksum);
     }
 
     private void Put(SessionRecord session)

@@ -174,7 +174,7 @@ internal static class CheckpointReader
                 for (var next = Math.Max(from, whole.First); next <= whole.Last;)
                 {
                     var row = whole.Cut(next, left - RecordOverhead);
-                    if (IsFull(row.Bytes.Length)) return false;
+                    if (IsFull(row.Size)) return false;
                     part.History.Add(row);
                     cursor = new StateCursor(StateKind.History, default, row.Last);
                     next = row.Last + 1;

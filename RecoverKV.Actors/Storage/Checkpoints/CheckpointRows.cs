@@ -139,6 +139,7 @@ internal static class CheckpointRows
         using var statement = Prepare(
             connection, "SELECT first, last, changes, checksum FROM history WHERE last >= ?1 AND first >= IFNULL("
             + "(SELECT MAX(first) FROM history WHERE first <= ?1), 0) ORDER BY first");
+        using var stamps = StampRows.Query(connection);
         raw.sqlite3_bind_int64(statement, 1, from);
         while (NextRow(connection, statement))
         {
@@ -146,7 +147,7 @@ internal static class CheckpointRows
                 Number(statement, 0), Number(statement, 1), Blob(statement, 2).ToArray());
             if (row.Checksum != (ulong)Number(statement, 3))
                 throw new FormatException($"the key history is damaged at change {row.First}");
-            yield return row;
+            yield return row with { Stamps = StampRows.Read(connection, stamps, row.First, Number(statement, 3)) };
         }
     }
 

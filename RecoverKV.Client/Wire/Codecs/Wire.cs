@@ -66,6 +66,16 @@ public sealed class WireWriter
         _length += value.Length;
     }
 
+    /// <summary>A bytes field of this length, which the caller fills before the next write.</summary>
+    internal Span<byte> Reserve(int field, int length)
+    {
+        Varint((ulong)(uint)(field << 3 | 2));
+        Varint((ulong)length);
+        Ensure(length);
+        _length += length;
+        return _buffer.AsSpan(_length - length, length);
+    }
+
     /// <summary>A string field; left out when null or empty.</summary>
     public void String(int field, string? value)
     {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.ComponentModel;
 
 namespace RecoverKV.Client.Contracts;
@@ -8,6 +9,11 @@ namespace RecoverKV.Client.Contracts;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class WriteRequestCodec
 {
+    /// <summary>The size of the field that ends a log entry with its time.</summary>
+    internal const int TimeBytes = 5;
+
+    private const byte TimeTag = 7 << 3 | 5;
+
     /// <summary>Makes a request together with its wire form.</summary>
     public static WriteRequest Create(
         long session, long number, long lowWater, IReadOnlyList<WriteOperation> operations, bool returnPrevious = false,
@@ -79,8 +85,22 @@ public static class WriteRequestCodec
 
     /// <summary>Reads a request. Keys and values are slices of <paramref name="encoded"/>.</summary>
     /// <exception cref="FormatException">The bytes are no request.</exception>
-    public static WriteRequest Decode(ReadOnlyMemory<byte> encoded)
+    public static WriteRequest Decode(ReadOnlyMemory<byte> encoded) => Decode(encoded, isEntry: false);
+
+    /// <summary>Reads a log entry: a request, which its time may follow.</summary>
+    /// <exception cref="FormatException">The bytes are no request.</exception>
+    internal static WriteRequest DecodeEntry(ReadOnlyMemory<byte> encoded) => Decode(encoded, isEntry: true);
+
+    /// <summary>Writes the <see cref="TimeBytes"/> that follow the request in a log entry.</summary>
+    internal static void WriteTime(Span<byte> to, uint time)
     {
+        to[0] = TimeTag;
+        BinaryPrimitives.WriteUInt32LittleEndian(to[1..], time);
+    }
+
+    private static WriteRequest Decode(ReadOnlyMemory<byte> encoded, bool isEntry)
+    {
+        var time = 0u;
         long session = 0, number = 0, lowWater = 0;
         WriteOperation[] operations = [];
         var returnPrevious = false;
@@ -111,6 +131,11 @@ public static class WriteRequestCodec
                     break;
                 case 5: returnPrevious = reader.Bool(); break;
                 case 6: principal = PrincipalCodec.Decode(reader.Bytes()); break;
+                case 7 when isEntry && reader.Position > 1 && reader.Position == encoded.Length - sizeof(uint)
+                    && encoded.Span[^TimeBytes] == TimeTag:
+                    time = BinaryPrimitives.ReadUInt32LittleEndian(encoded.Span[reader.Position..]);
+                    reader.Skip();
+                    break;
                 default: reader.Skip(); break;
             }
         }
@@ -126,7 +151,8 @@ public static class WriteRequestCodec
             Elements = command is null ? elements : 1 + elements,
             ReturnPrevious = returnPrevious,
             Principal = principal,
-            Encoded = encoded,
+            Time = time,
+            Encoded = time == 0 ? encoded : encoded[..^TimeBytes],
         };
     }
 

@@ -13,6 +13,8 @@ namespace RecoverKV.Client.Contracts;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WriteRequest
 {
+    private uint _time;
+
     /// <summary>The session, or 0 to open one.</summary>
     public required long Session { get; init; }
 
@@ -43,6 +45,18 @@ public sealed class WriteRequest
 
     /// <summary>The wire form of all of the above (message <c>WriteRequest</c> of recoverkv.proto).</summary>
     public required ReadOnlyMemory<byte> Encoded { get; init; }
+
+    /// <summary>R13: when the sequencer logged it, in Unix seconds; 0 if that is unknown. It is kept apart from
+    /// <see cref="Encoded"/>, so that the sequencer need not copy the bytes.</summary>
+    internal uint Time { get => _time; init => _time = value; }
+
+    /// <summary>The same request with another <see cref="Time"/>.</summary>
+    internal WriteRequest At(uint time)
+    {
+        var copy = (WriteRequest)MemberwiseClone();
+        copy._time = time;
+        return copy;
+    }
 }
 
 /// <summary>Requests that a client gathered into one message, in the order of their calls.</summary>

@@ -62,7 +62,7 @@ internal sealed class Replay(ClusterArchive archive)
     {
         var marks = new Queue<Mark>(segment.Marks.Where(mark => mark.Uid > State.Applied.Value));
         var batches = segment.Requests().Skip((int)(State.Applied.Value + 1 - name.First))
-            .Select(bytes => WriteRequestCodec.Decode(bytes)).Chunk(KeyValueState.PrefetchBatch);
+            .Select(WriteRequestCodec.DecodeEntry).Chunk(KeyValueState.PrefetchBatch);
         try
         {
             Follow(segment.Membership);
@@ -72,8 +72,10 @@ internal sealed class Replay(ClusterArchive archive)
                 foreach (var request in batch)
                 {
                     if (State.Applied.Value >= uid || State.Revision >= revision) return;
-                    State.Apply(State.Applied.Next, request, maxBytes: 0);
                     _time = marks.TryPeek(out var mark) ? Math.Clamp(mark.Time, 0, Point.MaxTime) : name.End.Time;
+                    // The entries of a sequencer of 0.5.0 have no time, but their marks do.
+                    var isMarked = request.Time == 0 && mark is { IsCoarse: false };
+                    State.Apply(State.Applied.Next, isMarked ? request.At((uint)(_time / 1000)) : request, maxBytes: 0);
                     if (mark?.Uid == State.Applied.Value) Compare(name, mark.Revision, marks.Dequeue().Digest);
                 }
             }

@@ -379,7 +379,10 @@ internal sealed class WatchSession(
     // notification only when the stream ends, because clients hand each one to the application.
     private async Task NotifyQuietAsync()
     {
-        var since = Environment.TickCount64 - backend.Settings.HistoryTime.TotalMilliseconds / 2;
+        // A history that is kept for longer than five minutes is often compacted for its size first.
+        var kept = backend.Settings.HistoryTime;
+        if (kept == TimeSpan.MaxValue) return;
+        var since = Environment.TickCount64 - Math.Min(kept.TotalMilliseconds, 300_000) / 2;
         foreach (var watch in _watches.Values.Where(watch => watch.HasAdvanced && watch.ActiveAt < since))
             await send(new() { Header = backend.Header(watch.Complete), WatchId = watch.Id });
     }

@@ -60,6 +60,23 @@ public sealed class NodeConfigSpec : IDisposable
         Assert.Equal("OFF", settings.AkkaOverrides.GetString("akka.stdout-loglevel"));
     }
 
+    [Theory]
+    [InlineData(false, 7 * 24 * 60)]
+    [InlineData(true, 5)]
+    public void Only_a_new_cluster_of_up_keeps_a_week_of_history(bool exists, int minutes)
+    {
+        using var data = new TemporaryFolder();
+        var options = new LocalClusterOptions { Nodes = 1, Port = 4051, Data = data.Path };
+        var nodes = options.Plan();
+        if (exists) NodeConfigFile.Write(nodes[0], nodes, options);
+        for (var start = 0; start < 2; start++)
+        {
+            using var folder = DataFolder.Open(options);
+            NodeConfigFile.Write(nodes[0], nodes, options);
+            Assert.Equal(minutes, NodeConfig.Load(nodes[0].ConfigFile, []).HistoryTime.TotalMinutes);
+        }
+    }
+
     [Fact]
     public void What_up_writes_is_what_a_node_reads()
     {

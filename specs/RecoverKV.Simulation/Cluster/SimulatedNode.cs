@@ -151,11 +151,16 @@ internal sealed class SimulatedNode
             NewCluster = _random.Guid(),
             Agreed = Settings,
             EmbedsSequencer = false,
+            WallClock = () => (uint)(1000 - Index + _cluster.Scheduler.Now.TotalSeconds),
             ReadsByMajority = _traits.Chance(_cluster.Scenario.MajorityReaders),
         };
         IgnoresConfirm = _cluster.Scenario.HasOlderNodes && _traits.Chance(0.6);
         if (_cluster.Scenario.HasOlderNodes && _random.Chance(0.5))
+        {
             options = options with { ShortLease = default, DropAfter = default, RestInterval = default };
+            options = options with { WallClock = null };
+        }
+
         if (options.RestInterval > TimeSpan.Zero)
             options = options with { Liveness = new SimulatedLiveness(_cluster, this) };
         var saved = Disk.Saved;

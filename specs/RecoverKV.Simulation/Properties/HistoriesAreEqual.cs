@@ -42,6 +42,12 @@ internal sealed class HistoriesAreEqual(SimulatedCluster cluster) : Property(clu
                     && Values.Same(change.Before?.ToKeyValue(), expected.Before),
                 $"{node.Id} has {change.Key}@{change.Revision} as change {i}, "
                 + $"the log {expected.Key}@{expected.Revision}");
+            var stamp = core.State.StampOf(change.Revision);
+            var request = Cluster.Committed.At(Cluster.Committed.UidOf(change.Revision)).Request;
+            Hold(stamp.Time == request.Time && (stamp.Time > 0 || Cluster.Scenario.HasOlderNodes)
+                    && (stamp.User ?? "") == (request.Principal?.Name ?? "") && stamp.Author != StampAuthor.Unknown
+                    && stamp.Cause == StampCause.Expiry == request.Command is EndLeases,
+                $"{node.Id} has {stamp} for revision {change.Revision}, the log {request.Time}, {request.Principal}");
         }
 
         if (isNew) CompareLeases(node, core.State, point);

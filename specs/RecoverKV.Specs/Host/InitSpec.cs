@@ -78,6 +78,7 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
         Assert.True(b is { Tls.On: true, Etcd.Enabled: true, Http.Enabled: true, Pool.IsJoining: false });
         Assert.True(d is { Pool: { IsSpare: true, Contacts.Count: 3 }, Auth.InitialRoot: "" });
         Assert.Equal(TimeSpan.FromSeconds(2), d.ProtocolOptions(Guid.Empty, 1, 0).Lease);
+        Assert.All([b, d], node => Assert.Equal(TimeSpan.FromDays(7), node.HistoryTime));
         Assert.Contains("\"10.0.0.4:4051\"", Read("admin/profile.conf"));
         Assert.Contains("\"10.0.0.4:14061\"", Read("prometheus/prometheus.yaml"));
         Assert.Equal(

@@ -103,7 +103,9 @@ public sealed class UpMembershipSpec : IDisposable
         DataFolder.Open(options).Dispose();
 
         Assert.Equal(["node1", "node2", "node3"], options.Plan().Select(node => node.Id));
-        Assert.Equal([_folder.File("up.lock")], Directory.GetFileSystemEntries(_folder.Path));
+        Assert.Equal(
+            [_folder.File("up.lock"), _folder.File("week-of-history")],
+            Directory.GetFileSystemEntries(_folder.Path).Order());
     }
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class ShrinkPolicySpec : TestKit
     [InlineData(10, true)]
     public void Only_a_large_deletion_that_is_the_last_write_is_compacted_by_adding_a_revision(int keys, bool isLarge)
     {
-        var kit = Roles.Sequencer(log: 1, options: o => o with { HistoryBytes = 1000 });
+        var kit = Roles.Sequencer(log: 1, options: o => o with { HistoryBytes = 0 });
         var state = kit.Core.State;
         void Run(int milliseconds)
         {
@@ -91,7 +91,7 @@ public sealed class ShrinkPolicySpec : TestKit
         kit.Submit(Ann, Write(1, 100, [.. names.Select(k => new WriteOperation(OperationKind.Delete, k, default))]));
         Run(9000);
         var revision = keys + 2L;
-        // The revision before a large deletion stays readable for ten seconds.
+        // Even without a history, the revision before a large deletion stays readable for ten seconds.
         Assert.Equal((revision, isLarge ? revision - 1 : revision), (state.Revision, state.Compacted));
         Assert.InRange(state.History.KeptBytes, keys * 500_000, long.MaxValue);
 

@@ -1,0 +1,129 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using static RecoverKV.Specs.Protocol.Given;
+
+namespace RecoverKV.Specs.Storage;
+
+/// <summary>R13: for how long the key history is kept, also by a sequencer that starts from a checkpoint.</summary>
+public sealed class HistoryRetentionSpec : CheckpointFileFixture
+{
+    private const int Limit = 100_000, Day = 24 * 3600;
+
+    private KeyValueState _state;
+    private AutoCompaction _compaction;
+    private uint _seconds = 1000;
+    private long _room = 1 << 20;
+    private bool _isDiskFull;
+
+    public HistoryRetentionSpec() => _compaction = Lead(_state = State);
+
+    private TimeSpan Now => TimeSpan.FromSeconds(_seconds);
+
+    [Fact]
+    public void A_week_ends_although_the_sequencer_changes_every_day()
+    {
+        for (var day = 0; day < 10; day++)
+        {
+            PutKeys("k", 1);
+            Pass(Day - 3600);
+            _compaction = Lead(_state);
+            Pass(3600);
+        }
+
+        // The third day's write was the latest one a week ago.
+        Assert.Equal(4, _state.Compacted);
+    }
+
+    [Fact]
+    public void Large_deletes_outlast_a_restart_and_their_reverts()
+    {
+        PutKeys("b/", 4000);
+        var first = DeleteMany();
+        Delete("b/");
+        Save();
+        _compaction = Lead(_state = Load().State);
+        Pass(Day);
+        PutKeys("a/", 4000);
+        PutKeys("b/", 4000);
+        Pass(Day);
+
+        Assert.InRange(_state.Compacted, 0, first - 1);
+    }
+
+    [Theory]
+    [InlineData("time")]
+    [InlineData("writes")]
+    [InlineData("waiting write")]
+    [InlineData("memory")]
+    [InlineData("memory of a node")]
+    [InlineData("disk")]
+    public void A_large_delete_is_kept_until_its_space_is_needed(string need)
+    {
+        var revision = DeleteMany();
+        Pass(3600);
+        Assert.InRange(_state.Compacted, 0, revision - 1);
+
+        if (need == "writes") for (var i = 0; i < 4; i++) PutKeys("c/", 4000);
+        if (need == "waiting write") _compaction.EndGrace(Now);
+        if (need == "memory of a node") _compaction.Halve(Now);
+        (_room, _isDiskFull) = (need == "memory" ? -1 : _room, need == "disk");
+        Pass(need == "time" ? 8 * Day : 0);
+
+        Assert.InRange(_state.Compacted, revision, long.MaxValue);
+    }
+
+    [Fact]
+    public void The_estimate_of_a_delete_covers_its_real_growth()
+    {
+        PutKeys("a/", 4000);
+        var before = _state.Bytes + _state.Keys.HistoryBytes;
+        Delete("a/");
+        var growth = _state.Bytes + _state.Keys.HistoryBytes - before;
+
+        Assert.False(new DeleteRoom(0, growth - 1, 0).Keeps(4000, 4000 * 6, 4000 * 100));
+        Assert.True(new DeleteRoom(0, growth * 5 / 4, 0).Keeps(4000, 4000 * 6, 4000 * 100));
+        _compaction.SetRoom(-1, isDiskFull: false);
+        Assert.Equal((true, false), (_state.DeleteRoom.Keeps(1, 6, 100), _state.DeleteRoom.Keeps(1, 6, Limit)));
+        _compaction.SetRoom(_room, isDiskFull: true);
+        Assert.False(_state.DeleteRoom.Keeps(1, 6, 100));
+    }
+
+    private AutoCompaction Lead(KeyValueState state)
+    {
+        var compaction = new AutoCompaction(state, new OwnRequests(), TimeSpan.FromDays(7), Limit);
+        compaction.Begin(Now, _seconds);
+        return compaction;
+    }
+
+    private void Pass(int seconds)
+    {
+        for (var end = _seconds + seconds; ; _seconds += 600)
+        {
+            List<WriteRequest> proposals = [];
+            _compaction.SetRoom(_room, _isDiskFull);
+            _compaction.Propose(Now, isCaughtUp: true, _isDiskFull, proposals);
+            proposals.ForEach(Apply);
+            if (_seconds >= end) return;
+        }
+    }
+
+    private long DeleteMany()
+    {
+        PutKeys("a/", 4000);
+        Delete("a/");
+        return _state.Revision;
+    }
+
+    private void PutKeys(string prefix, int count)
+    {
+        foreach (var some in Enumerable.Range(0, count).Chunk(100))
+            Apply(Write(1, _state.Applied.Value, [.. some.Select(i => Put($"{prefix}{i:D4}", new string('v', 100)))]));
+    }
+
+    private void Delete(string prefix) => Apply(WriteRequestCodec.Create(
+        1, _state.Applied.Value, 0, [],
+        command: new Transaction([], [new TransactionOperation.Delete(KeyRange.Prefix(prefix))], [])));
+
+    private void Apply(WriteRequest request) => _state.Apply(_state.Applied.Next, request.At(_seconds));
+}
