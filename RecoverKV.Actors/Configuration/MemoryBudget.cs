@@ -25,6 +25,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>Whether the limit is configured, and not a share of <see cref="Machine"/>.</summary>
     public bool IsExplicit { get; private init; }
 
+    /// <summary>What the clients of all key spaces may hold together. The budgets of one node share it.</summary>
+    public NodeBuffers? Total { get; private init; }
+
     /// <summary>The managed heap. A small limit leaves it less, because the rest does not shrink.</summary>
     public long Heap => Math.Clamp(Limit - 160 * MiB, Limit / 16 * 11, Limit / 4 * 3);
 
@@ -144,7 +147,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
                 $"many messages of this size at once need {FramesInLimit * frameSize / MiB}MiB of memory, but this "
                 + $"node has {limit / MiB}MiB (recoverkv.{Path}); as the sequencer, it refuses writes above "
                 + $"{budget.MaxWrite / MiB}MiB");
-        return budget;
+        return budget with { Total = new NodeBuffers(budget) };
     }
 
     private void WarnOfExcess(SettingsReader read, string path, string given, string used) => read.Warn(

@@ -31,9 +31,10 @@ public sealed partial record NodeSettings
     {
         var (memory, isJoining) = (Memory.ForQuota(quota), founders.Count == 0);
         var members = isJoining ? [Self] : founders;
-        // A space fills its history and its log without growing, so these follow the memory that backs its quota.
+        // A space fills its history, log and queue without growing, so these follow the memory that backs its quota.
         var backed = (long)(quota / Pool.MemoryFactor);
         var history = Math.Min(Protocol.HistoryBytes, Math.Max(backed / 4, 1024 * 1024));
+        var waiting = Math.Max(backed / 2, 512 * 1024);
         return this with
         {
             Space = new SpaceIdentity(name, id.ToByteArray(), this),
@@ -62,7 +63,7 @@ public sealed partial record NodeSettings
                 HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),
                 LogBytesKept = Math.Min(Protocol.LogBytesKept, quota),
                 LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, Memory.ForQuota(backed).Log),
-                WaitingBytes = Math.Min(Protocol.WaitingBytes, memory.WaitingWrites),
+                WaitingBytes = Math.Min(Protocol.WaitingBytes, Math.Min(memory.WaitingWrites, waiting)),
                 WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
                 CatchUpBytes = memory.CatchUp,
                 BatchesInFlight = (int)Math.Min(Protocol.BatchesInFlight, memory.CatchUp / Protocol.BatchBytes),

@@ -44,8 +44,9 @@ internal sealed class ClientListener
     internal ClientListener(ExtendedActorSystem system, ListenerContext context, Strand strand, Action<string> warn)
     {
         (_system, _context, _strand, Warn) = (system, context, strand, warn);
-        _incoming = new ByteBudget(context.Settings.Memory.NativeRequests);
-        _outgoing = new ByteBudget(context.Settings.Memory.NativeResponses);
+        var memory = context.Settings.Memory;
+        _incoming = new ByteBudget(memory.NativeRequests, memory.Total?.NativeRequests);
+        _outgoing = new ByteBudget(memory.NativeResponses, memory.Total?.NativeResponses);
         context.Membership.Changed += Announce;
         context.Membership.Resumed += AnnounceToWaiting;
         Errors = new FrontErrors(Logging.GetLogger(system, this).Write);
@@ -103,7 +104,7 @@ internal sealed class ClientListener
     }
 
     /// <summary>Whether responses to reads may use this many more bytes. A quarter is kept for others.</summary>
-    internal bool HasRoom(long bytes) => _outgoing.Taken + bytes <= _outgoing.MaxBytes / 4 * 3;
+    internal bool HasRoom(long bytes) => _outgoing.Free - bytes >= _outgoing.MaxBytes / 4;
 
     /// <summary>Closes the connections with the most unsent data until this many more bytes fit.</summary>
     internal void MakeRoom(long bytes)

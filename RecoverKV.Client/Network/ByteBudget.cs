@@ -5,7 +5,8 @@ namespace RecoverKV.Client.Network;
 /// take the last eighth of the budget. Thread-safe.
 /// </summary>
 /// <param name="limit">The size of the budget, in bytes.</param>
-internal sealed class ByteBudget(long limit)
+/// <param name="total">A larger budget, without a total of its own, from which every reservation is taken too.</param>
+internal sealed class ByteBudget(long limit, ByteBudget? total = null)
 {
     /// <summary>The maximum size of a small reservation, in bytes.</summary>
     internal const int Small = 128 * 1024;
@@ -28,18 +29,37 @@ internal sealed class ByteBudget(long limit)
     /// <summary>The number of bytes currently reserved.</summary>
     internal long Taken => Interlocked.Read(ref _taken);
 
-    /// <summary>The number of queued reservations.</summary>
-    internal int Waiting => Volatile.Read(ref _waiting);
+    /// <summary>The number of queued reservations, with those of the total.</summary>
+    internal int Waiting => Volatile.Read(ref _waiting) + (total?.Waiting ?? 0);
+
+    /// <summary>The number of bytes that both this budget and its total have left.</summary>
+    internal long Free => Math.Min(limit - Taken, total?.Free ?? long.MaxValue);
 
     /// <summary>Reserves the bytes at once, ahead of any waiters. Returns false if they do not all fit.</summary>
     internal bool TryTake(long bytes) => TryTake(bytes, limit);
 
-    /// <summary>Reserves the bytes at once, unless the total usage would exceed the ceiling.</summary>
+    /// <summary>Reserves the bytes at once, unless the usage would exceed the ceiling.</summary>
     internal bool TryTake(long bytes, long ceiling)
     {
-        for (var taken = Taken; taken + bytes <= ceiling; taken = Taken)
-            if (Interlocked.CompareExchange(ref _taken, taken + bytes, taken) == taken) return true;
+        if (!TryTakeOwn(bytes, ceiling)) return false;
+        if (total?.TryTake(bytes, (long)((double)ceiling / limit * total.MaxBytes)) ?? true) return true;
+        ReturnOwn(bytes);
         return false;
+    }
+
+    /// <summary>Counts bytes that are in memory already, even beyond the limit.</summary>
+    internal void Add(long bytes)
+    {
+        Interlocked.Add(ref _taken, bytes);
+        total?.Add(bytes);
+    }
+
+    /// <summary>The same within this budget's limit, but even beyond that of the total.</summary>
+    internal bool TryAdd(long bytes)
+    {
+        if (!TryTakeOwn(bytes, limit)) return false;
+        total?.Add(bytes);
+        return true;
     }
 
     /// <summary>
@@ -49,7 +69,41 @@ internal sealed class ByteBudget(long limit)
     /// <returns>False on a timeout, or if the reservation is too large ever to be granted.</returns>
     internal async ValueTask<bool> TakeAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (Waiting == 0 && TryTake(bytes, CeilingFor(bytes))) return true;
+        var since = TimeProvider.System.GetTimestamp();
+        if (!await TakeOwnAsync(bytes, timeout, cancellation).ConfigureAwait(false)) return false;
+        if (total is null) return true;
+        var left = TimeSpan.FromTicks(Math.Max(0, (timeout - TimeProvider.System.GetElapsedTime(since)).Ticks));
+        var isTaken = false;
+        try
+        {
+            return isTaken = await total.TakeOwnAsync(bytes, left, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!isTaken) ReturnOwn(bytes);
+        }
+    }
+
+    /// <summary>Releases reserved bytes, and grants the queued reservations that now fit.</summary>
+    internal void Return(long bytes)
+    {
+        total?.Return(bytes);
+        ReturnOwn(bytes);
+    }
+
+    /// <summary>The total usage up to which a reservation of this size is granted.</summary>
+    internal long CeilingFor(long bytes) => bytes <= Small ? limit : MaxLarge;
+
+    private bool TryTakeOwn(long bytes, long ceiling)
+    {
+        for (var taken = Taken; taken + bytes <= ceiling; taken = Taken)
+            if (Interlocked.CompareExchange(ref _taken, taken + bytes, taken) == taken) return true;
+        return false;
+    }
+
+    private async ValueTask<bool> TakeOwnAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (Volatile.Read(ref _waiting) == 0 && TryTakeOwn(bytes, CeilingFor(bytes))) return true;
         if (bytes > CeilingFor(bytes)) return false;
         var place = new LinkedListNode<Waiter>(new Waiter(bytes));
         lock (_gate)
@@ -72,16 +126,12 @@ internal sealed class ByteBudget(long limit)
         return false;
     }
 
-    /// <summary>Releases reserved bytes, and grants the queued reservations that now fit.</summary>
-    internal void Return(long bytes)
+    private void ReturnOwn(long bytes)
     {
         Interlocked.Add(ref _taken, -bytes);
-        if (Waiting == 0) return;
+        if (Volatile.Read(ref _waiting) == 0) return;
         lock (_gate) Serve();
     }
-
-    /// <summary>The total usage up to which a reservation of this size is granted.</summary>
-    internal long CeilingFor(long bytes) => bytes <= Small ? limit : MaxLarge;
 
     private void Serve()
     {
@@ -91,7 +141,7 @@ internal sealed class ByteBudget(long limit)
 
     private void Serve(LinkedList<Waiter> queue)
     {
-        while (queue.First?.Value is { } next && TryTake(next.Bytes, CeilingFor(next.Bytes)))
+        while (queue.First?.Value is { } next && TryTakeOwn(next.Bytes, CeilingFor(next.Bytes)))
         {
             queue.RemoveFirst();
             Interlocked.Decrement(ref _waiting);

@@ -146,7 +146,7 @@ internal sealed class FrameLink
     {
         if (_budget is null) return true;
         var bytes = Frame.Header + length;
-        if (!_budget.TryTake(bytes)) return false;
+        if (!_budget.TryAdd(bytes)) return false;
         _taken += bytes;
         return true;
     }

@@ -18,19 +18,19 @@ internal sealed class CallBudget(MemoryBudget memory)
     private int _calls;
 
     /// <summary>Requests that are arriving or being handled.</summary>
-    public ByteBudget Requests { get; } = new(memory.Requests);
+    public ByteBudget Requests { get; } = new(memory.Requests, memory.Total?.Requests);
 
     /// <summary>What has arrived of the requests that wait for <see cref="Requests"/>.</summary>
-    public ByteBudget Backlog { get; } = new(memory.Backlog);
+    public ByteBudget Backlog { get; } = new(memory.Backlog, memory.Total?.Backlog);
 
     /// <summary>Responses that are being collected or sent.</summary>
-    public ByteBudget Responses { get; } = new(memory.Responses);
+    public ByteBudget Responses { get; } = new(memory.Responses, memory.Total?.Responses);
 
     /// <summary>The bookkeeping of watches.</summary>
-    public ByteBudget Watches { get; } = new(memory.Watches);
+    public ByteBudget Watches { get; } = new(memory.Watches, memory.Total?.Watches);
 
     /// <summary>Watch events that have not been sent. The replica sends no more while it is used up.</summary>
-    public ByteBudget Events { get; } = new(memory.Events);
+    public ByteBudget Events { get; } = new(memory.Events, memory.Total?.Events);
 
     /// <summary>For how long a call waits for memory, a large request may take to arrive, and a client may read
     /// nothing of a large response.</summary>
@@ -43,7 +43,7 @@ internal sealed class CallBudget(MemoryBudget memory)
     public int MaxCalls => memory.Calls;
 
     /// <summary>Whether a client that does not read holds up others.</summary>
-    public bool IsContended => Responses.Waiting > 0 || Events.Taken >= Events.MaxBytes;
+    public bool IsContended => Responses.Waiting > 0 || Events.Free <= 0;
 
     // Its further calls are being refused. They do not count, or a burst of them would get other clients refused too.
     private long MaxCallsOfClient { get; } = Share.Of(memory.Calls) + memory.Calls / 8;

@@ -115,8 +115,7 @@ internal sealed class WatchSession(
     }
 
     private bool TakesEvents() =>
-        Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes
-        && backend.Budget.Events.Taken < backend.Budget.Events.MaxBytes;
+        Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes && backend.Budget.Events.Free > 0;
 
     // Events that have arrived count even beyond the budget.
     private void CountQueued(long bytes)
@@ -125,7 +124,7 @@ internal sealed class WatchSession(
         {
             if (_isDisposed) return;
             Interlocked.Add(ref _queuedBytes, bytes);
-            if (bytes > 0) backend.Budget.Events.TryTake(bytes, long.MaxValue);
+            if (bytes > 0) backend.Budget.Events.Add(bytes);
             else backend.Budget.Events.Return(-bytes);
         }
     }

@@ -11,6 +11,25 @@ public sealed class ByteBudgetSpec
     private readonly ByteBudget _budget = new(8 * MiB);
 
     [Fact]
+    public async Task Budgets_with_one_total_wait_for_each_other_and_keep_nothing_of_a_refusal()
+    {
+        var (first, second) = (new ByteBudget(6 * MiB, _budget), new ByteBudget(6 * MiB, _budget));
+        Assert.True(first.TryTake(5 * MiB));
+
+        Assert.False(second.TryTake(4 * MiB));
+        Assert.False(await second.TakeAsync(4 * MiB, Short, default));
+        await Assert.ThrowsAsync<OperationCanceledException>(
+            () => second.TakeAsync(4 * MiB, Long, new CancellationToken(true)).AsTask());
+        Assert.Equal((0, 3 * MiB, 5 * MiB), (second.Taken, second.Free, _budget.Taken));
+
+        var waiting = second.TakeAsync(4 * MiB, Long, default).AsTask();
+        Assert.Equal(1, first.Waiting);
+        first.Return(5 * MiB);
+        Assert.True(await waiting);
+        Assert.Equal((0, 4 * MiB, 4 * MiB), (first.Taken, second.Taken, _budget.Taken));
+    }
+
+    [Fact]
     public async Task Large_amounts_are_served_in_order_as_memory_returns()
     {
         Assert.True(await TakeAsync(6 * MiB));
