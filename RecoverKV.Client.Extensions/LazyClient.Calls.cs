@@ -63,6 +63,19 @@ internal sealed partial class LazyClient
         Enumerate(
             client => client.WatchAsync(range, options, cancellationToken), waitsForever: true, cancellationToken);
 
+    public Task<HistoryResult> GetHistoryAsync(HistoryOptions options, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.GetHistoryAsync(options, cancellationToken), cancellationToken);
+
+    public IAsyncEnumerable<KeyChange> GetChangesAsync(
+        KeyRange range, long revision, CancellationToken cancellationToken = default) =>
+        Enumerate(
+            client => client.GetChangesAsync(range, revision, cancellationToken), waitsForever: false,
+            cancellationToken);
+
+    public Task<long> GetRevisionAtAsync(
+        KeyRange range, DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.GetRevisionAtAsync(range, time, cancellationToken), cancellationToken);
+
     public Task<Lease> GrantLeaseAsync(
         TimeSpan timeToLive, long id = 0, bool keepAlive = true, CancellationToken cancellationToken = default) =>
         CallAsync(client => client.GrantLeaseAsync(timeToLive, id, keepAlive, cancellationToken), cancellationToken);

@@ -136,6 +136,20 @@ public interface IRecoverKvClient
 
     // These have a default, so that a fake written for 0.2.0 still compiles.
 
+    /// <inheritdoc cref="RecoverKvClient.GetHistoryAsync"/>
+    Task<HistoryResult> GetHistoryAsync(HistoryOptions options, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetHistoryAsync)}.");
+
+    /// <inheritdoc cref="RecoverKvClient.GetChangesAsync"/>
+    IAsyncEnumerable<KeyChange> GetChangesAsync(
+        KeyRange range, long revision, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetChangesAsync)}.");
+
+    /// <inheritdoc cref="RecoverKvClient.GetRevisionAtAsync"/>
+    Task<long> GetRevisionAtAsync(
+        KeyRange range, DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetRevisionAtAsync)}.");
+
     /// <inheritdoc cref="RecoverKvClient.AddObserverAsync"/>
     Task<ClusterMembership> AddObserverAsync(
         string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>

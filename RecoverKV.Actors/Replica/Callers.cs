@@ -138,19 +138,27 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     }
 
     /// <summary>A page with a single item may be too large, if the node took larger values once.</summary>
-    public ScanReply Fit(ScanReply page) =>
-        page.Items.Count != 1
+    public ScanReply Fit(ScanReply page)
+    {
+        // The two values of a change may fill the whole frame.
+        if (HistoryCodec.SizeOf(page.History) is var bytes and > 0
+            && bytes > 2L * maxMessageBytes - ClientLimits.FrameOverhead / 2)
+            return new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
+                $"a change of {bytes} bytes does not fit in recoverkv.frame-size");
+        return page.Items.Count != 1
             || page.Items[0] is var item && item.Key.Length + item.Version.Value.Length <= maxMessageBytes
             ? page
             : new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
                 $"a value of {page.Items[0].Version.Value.Length} bytes does not fit in recoverkv.frame-size");
+    }
 
     /// <summary>Sends a page of a scan at once.</summary>
     public void Send(ICaller to, ScanReply page, IActorRef sender)
     {
         var caller = Audited(to, page.Error, page.Text);
         if (caller.Link is ClientConnection connection
-            && !connection.HasMemoryFor(page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))
+            && !connection.HasMemoryFor(HistoryCodec.SizeOf(page.History)
+                + page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))
             page = new ScanReply(page.Id, ReadStatus.Busy, [], default);
         caller.Client.Tell(page, sender);
     }

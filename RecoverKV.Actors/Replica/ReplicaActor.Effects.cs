@@ -66,6 +66,8 @@ internal sealed partial class ReplicaActor
                     var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
                     _callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
                     Charge(scan.Caller, scan.Reply.Items, static item => item.Version.Value.Length);
+                    Charge(scan.Caller, scan.Reply.History?.Entries ?? [], HistoryCodec.SizeOf);
+                    Charge(scan.Caller, scan.Reply.History?.Changes ?? [], HistoryCodec.SizeOf);
                     break;
                 case Effect.AnswerWatch watch:
                     _callers.Answer(watch.Caller, watch.Answer);

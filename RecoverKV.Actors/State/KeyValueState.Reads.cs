@@ -68,6 +68,14 @@ public sealed partial class KeyValueState
     /// <param name="maxBytes">The approximate size limit of the page. A single item may exceed it.</param>
     public ScanReply Answer(ScanRequest request, long maxBytes)
     {
+        if (request.History is { } history)
+        {
+            return new ScanReply(request.Id, ReadStatus.Done, [], default, Uid: Applied.Value, Revision: Revision)
+            {
+                History = HistoryQueries.Answer(this, request.Range, history, maxBytes),
+            };
+        }
+
         if (ScanCursor.Rest(request) is not { } rest)
             return new ScanReply(request.Id, ReadStatus.CursorLost, [], default);
         var query = request.Query;

@@ -13,6 +13,8 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     /// <summary>The milliseconds allowed for the first attempt at a page.</summary>
     private const int FirstTimeout = 1000;
 
+    // The nodes that have ignored a query of the history.
+    private NodeRoute[] _outdated = [];
     private NodeRoute? _node;
     private Key? _last;
 
@@ -23,13 +25,15 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     {
         var end = clock() + (long)deadline.TotalMilliseconds;
         var unknown = 0;
+        var what = request.History is null ? "scan" : "history request";
         var attempts = new Attempts(map, requests, clock, FirstTimeout);
         while (true)
         {
-            if (map.Replaced is { } why) throw new NotDoneException($"The scan failed: {why}");
+            if (map.Replaced is { } why) throw new NotDoneException($"The {what} failed: {why}");
+            if (clock() >= end && _outdated.Length > 0) throw Outdated(" No other node responded in time.");
             if (clock() >= end)
                 throw new NotDoneException(
-                    $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
+                    $"The {what} failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
                     + map.Explain("in time."));
             var store = map.Table!.View.Cluster;
             if (_node is null || !map.Table.Called.Contains(_node)) _node = Pick(request.Consistency);
@@ -38,14 +42,17 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                 node, id => request with { Id = id, Cluster = store }, end, cancellation).ConfigureAwait(false);
             switch (page?.Status)
             {
+                case ReadStatus.Done when request.History is not null && page.History is null:
+                    (_outdated, _node) = ([.. _outdated, node], null);
+                    continue;
                 case ReadStatus.Done:
                     Check(page, request);
                     return page;
                 case ReadStatus.Invalid when page.Error != AccessError.None:
-                    throw map.Refusal(page.Error, "The scan failed", page.Text);
+                    throw map.Refusal(page.Error, $"The {what} failed", page.Text);
                 case ReadStatus.Invalid:
                     throw new InvalidRequestException(
-                        $"Node {node.Node} refused the scan: {page.Text ?? "the request exceeds a limit"}.");
+                        $"Node {node.Node} refused the {what}: {page.Text ?? "the request exceeds a limit"}.");
                 case ReadStatus.CursorLost:
                     throw NotDone($"node {node.Node} cannot continue from another node's cursor");
                 case ReadStatus.Compacted:
@@ -66,8 +73,22 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
         }
     }
 
-    private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null) =>
-        only is null ? map.PickReader(consistency, last) : map.NamedReader(only);
+    private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null)
+    {
+        var node = only is null ? map.PickReader(consistency, last) : map.NamedReader(only);
+        if (!_outdated.Contains(node)) return node;
+        return map.Table!.Called.Except(_outdated).Shuffle().MaxBy(other => other.AnswersReads(clock()))
+            ?? throw Outdated("");
+    }
+
+    private NotDoneException Outdated(string detail)
+    {
+        var nodes = string.Join(", ", _outdated.Select(node => node.Node).Order(StringComparer.Ordinal));
+        return new($"Reading the key history needs a node newer than 0.5.0; upgrade {nodes}.{detail}")
+        {
+            IsUnsupported = true,
+        };
+    }
 
     // An older build leaves out what it does not know of a request.
     private void Check(ScanReply page, ScanRequest request)

@@ -45,6 +45,7 @@ internal sealed class Arbitrary(Prng random)
         if (type == typeof(bool)) return random.Chance(0.5);
         if (type == typeof(string)) return random.OneOf("", "node1", "four", "10.0.0.1", "Ä✓", new string('x', 300));
         if (type == typeof(Guid)) return random.Chance(0.2) ? Guid.Empty : random.Guid();
+        if (type == typeof(DateTimeOffset)) return DateTimeOffset.FromUnixTimeSeconds(random.Below(int.MaxValue));
         if (type == typeof(TimeSpan)) return TimeSpan.FromTicks(Number());
         if (type == typeof(ReadOnlyMemory<byte>)) return new ReadOnlyMemory<byte>(Bytes());
         if (type == typeof(Key)) return new Key(Bytes());
@@ -63,6 +64,8 @@ internal sealed class Arbitrary(Prng random)
             Version { Uid: 0 } none => none with { Uid = 1 },
             LeaseRecord { CountedFrom: < 0 } lease => lease with { CountedFrom = 0 },
             Principal { Name.Length: > Principal.MaxNameBytes } user => user with { Name = Principal.Root },
+            ScanRequest scan when random.Chance(0.5) => scan with { History = (HistoryQuery)Of(typeof(HistoryQuery)) },
+            ScanReply page when random.Chance(0.5) => page with { History = (HistoryPage)Of(typeof(HistoryPage)) },
             var made => made,
         };
     }

@@ -86,7 +86,8 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
     }
 
     /// <summary>A scan of a range that can hold no key shows only the revision, as the status does.</summary>
-    public Denial? Check(ScanRequest scan) => scan.Range.IsEmpty ? null : CheckReading(scan.Range);
+    public Denial? Check(ScanRequest scan) =>
+        scan.Range.IsEmpty && scan.History is null ? null : CheckReading(scan.Range);
 
     /// <summary>Checks a scan or a watch. Every key that the range can hold counts, existing or not.</summary>
     public Denial? CheckReading(KeyRange range) =>

@@ -151,6 +151,9 @@ internal sealed class History
     /// <summary>The next change of the same key; 0 if this one is its last.</summary>
     public long Next(long number) => At(number).Next is > 0 and var distance ? number + distance : 0;
 
+    /// <summary>The previous change of the same key, which may be compacted; 0 if none is known.</summary>
+    public long Previous(long number) => At(number).Previous is > 0 and var distance ? number - distance : 0;
+
     /// <summary>The first change of a key after a point; 0 if there is none.</summary>
     /// <param name="last">The key's last change; 0 if there is none.</param>
     /// <param name="point">The last change that is visible to the reader.</param>

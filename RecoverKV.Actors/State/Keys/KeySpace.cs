@@ -149,6 +149,17 @@ internal sealed class KeySpace
             yield break;
         }
 
+        foreach (var (table, slot) in WithTombstones(range, reverse))
+            yield return (table.Key(slot), At(table, slot, point));
+    }
+
+    /// <summary>The keys and tombstones of a range in ascending order, each with the number of its last change, which
+    /// may be compacted. Nothing may change during the enumeration.</summary>
+    public IEnumerable<(Key Key, long Change)> LastChanges(KeyRange range) =>
+        WithTombstones(range, reverse: false).Select(at => (new Key(at.Table.Key(at.Slot)), at.Table.Change(at.Slot)));
+
+    private IEnumerable<(KeyTable Table, int Slot)> WithTombstones(KeyRange range, bool reverse)
+    {
         using var keys = _keys.Within(range, reverse).GetEnumerator();
         using var deleted = _deleted.Within(range, reverse).GetEnumerator();
         var (hasKey, hasDeleted) = (keys.MoveNext(), deleted.MoveNext());
@@ -156,8 +167,7 @@ internal sealed class KeySpace
         {
             var isKey = !hasDeleted
                 || hasKey && IsFirst(_keys.Key(keys.Current), _deleted.Key(deleted.Current), reverse);
-            var (table, slot) = isKey ? (_keys, keys.Current) : (_deleted, deleted.Current);
-            yield return (table.Key(slot), At(table, slot, point));
+            yield return isKey ? (_keys, keys.Current) : (_deleted, deleted.Current);
             if (isKey) hasKey = keys.MoveNext();
             else hasDeleted = deleted.MoveNext();
         }

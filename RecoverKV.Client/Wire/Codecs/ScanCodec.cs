@@ -17,6 +17,7 @@ internal static class ScanCodec
         RangesCodec.Write(writer, 6, request.Range);
         writer.Bool(7, request.Reverse);
         if (request.Query is { } query) RangesCodec.Write(writer, 8, query);
+        if (request.History is { } history) HistoryCodec.Write(writer, 9, history);
         return writer;
     }
 
@@ -25,12 +26,15 @@ internal static class ScanCodec
         var m = new WireMessage(encoded);
         return new ScanRequest(
             Id: m.Int(1), m.Enum<ReadConsistency>(2), Cursor: m.Bytes(3), MaxItems: m.Int32(4), Cluster: m.Id(5),
-            Range: m.Message(6, RangesCodec.ReadRange), Reverse: m.Bool(7), Query: m.Message(8, RangesCodec.ReadQuery));
+            Range: m.Message(6, RangesCodec.ReadRange), Reverse: m.Bool(7), Query: m.Message(8, RangesCodec.ReadQuery))
+        {
+            History = m.Message(9, HistoryCodec.ReadQuery),
+        };
     }
 
     internal static WireWriter Encode(ScanReply reply)
     {
-        var size = 256 + reply.Next.Length;
+        var size = 256 + reply.Next.Length + HistoryCodec.SizeOf(reply.History);
         foreach (var item in reply.Items) size += item.Key.Length + item.Version.Value.Length + 64;
         var writer = new WireWriter(size);
         writer.Int(1, reply.Id);
@@ -56,6 +60,7 @@ internal static class ScanCodec
         writer.Int(8, reply.Revision);
         writer.Int(9, reply.Count);
         writer.Int(10, (long)reply.Error);
+        if (reply.History is { } history) HistoryCodec.Write(writer, 11, history);
         return writer;
     }
 
@@ -68,6 +73,7 @@ internal static class ScanCodec
             Revision: m.Int(8), Count: m.Int(9))
         {
             Error = m.Enum<AccessError>(10),
+            History = m.Message(11, HistoryCodec.ReadPage),
         };
     }
 

@@ -87,7 +87,11 @@ public sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView?
 public sealed record ScanRequest(
     long Id, ReadConsistency Consistency, ReadOnlyMemory<byte> Cursor, int MaxItems, Guid Cluster = default,
     KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null)
-    : IClientMessage;
+    : IClientMessage
+{
+    /// <summary>Asks for the history of the range instead of its keys.</summary>
+    internal HistoryQuery? History { get; init; }
+}
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Id">The id of the request.</param>
@@ -108,6 +112,9 @@ public sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
     string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage
 {
+    /// <summary>The page of the history, if it was asked for and the node supports that.</summary>
+    internal HistoryPage? History { get; init; }
+
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
 }

@@ -45,7 +45,7 @@ internal static class LeaseCommands
             async (parsed, client, cancellation) =>
             {
                 LeaseState? state = null;
-                if (!await KeyChange.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                if (!await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
                     return state is null ? Absent(context.Terminal, parsed.GetValue(id)) : ExitCode.Done;
                 try
                 {

@@ -14,7 +14,7 @@ internal static class CompactCommand
             "compact", "Discard key history older than a revision",
             async (parsed, client, cancellation) =>
             {
-                if (!await KeyChange.AnnounceAsync(context.Terminal, parsed, client, DescribeAsync, cancellation))
+                if (!await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, DescribeAsync, cancellation))
                     return ExitCode.Done;
                 await client.CompactAsync(parsed.GetValue(revision), cancellation);
                 JsonOutput.Print(

@@ -21,7 +21,7 @@ internal static class DeleteCommand
                 var (isPrefix, count) = (parsed.GetValue(prefix), 0L);
                 var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Only(key);
                 if ((isPrefix || ChangeSummary.IsDryRun(parsed))
-                    && !await KeyChange.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                    && !await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
                     return count > 0 ? ExitCode.Done : ExitCode.Negative;
                 var isDone = isPrefix
                     ? await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation)

@@ -17,14 +17,19 @@ internal static class Canonical
 {
     // Fields of the schema that are internal in the records.
     private static readonly string[] InternalFields =
-        ["Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal"];
+    [
+        "Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal",
+        "History",
+    ];
 
     internal static string Text(object? value, Type? declared = null) => value switch
     {
         // On the wire an absent version is an empty one, and an absent string an empty one.
         null when declared == typeof(Version) => "{Uid=0,Value=}",
         null when declared == typeof(V1.KeyRange) => "{From=,To=}",
+        null when declared == typeof(DateTimeOffset?) => "0",
         null => "",
+        DateTimeOffset time => Text(time.ToUnixTimeSeconds()),
         string s => s,
         Key k => Convert.ToHexString(k.Bytes.Span),
         ReadOnlyMemory<byte> m => Convert.ToHexString(m.Span),
@@ -83,6 +88,9 @@ internal static class Canonical
         (WriteRequest { Command: { } command }, "Operations") =>
             new[] { new CommandOperation(CommandCodec.KindOf(command), command) },
         (V1.WriteOperation { Kind: >= V1.OperationKind.Transaction } operation, "Value") => CommandIn(operation),
+        // On the wire the versions of a change do not repeat its key.
+        (KeyChange change, _) when property.GetValue(value) is KeyValue version && version.Key == change.Key =>
+            version with { Key = default },
         _ => property.GetValue(value),
     };
 

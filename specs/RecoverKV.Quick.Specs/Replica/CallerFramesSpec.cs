@@ -44,6 +44,20 @@ public sealed class CallerFramesSpec : IDisposable
         Assert.Contains("recoverkv.frame-size", refused.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(23 * 1024 + 512, ReadStatus.Done)]
+    [InlineData(MaxBytes, ReadStatus.Invalid)]
+    public void The_two_values_of_a_change_may_fill_the_frame(int bytes, ReadStatus expected)
+    {
+        var version = new KeyValue(new string('k', 1024), new byte[bytes], 2, 2, 1, 0, 2);
+        var history = new HistoryPage { Changes = [new(version.Key, version, version)] };
+
+        var page = _callers.Fit(new ScanReply(4, ReadStatus.Done, [], default) { History = history });
+
+        Assert.Equal(expected, page.Status);
+        Assert.InRange(ClientCodec.Encode(page).Memory.Length, 1, 2 * MaxBytes);
+    }
+
     /// <summary>How many answers a client got; each message fits, and the client takes it.</summary>
     private async Task<int> SentAsync(Action<Actors.Protocol.ICaller> answer, int times)
     {

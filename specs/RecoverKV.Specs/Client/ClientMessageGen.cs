@@ -188,15 +188,17 @@ internal static class ClientMessageGen
                 Gen.Select(ReadAnswer.List[0, 4], MaybeView).Select((a, v) => new ReadReplies(a, v))),
             [typeof(ScanRequest)] = Of(
                 Gen.Select(Number, Gen.Enum<ReadConsistency>(), Bytes, Number32, Id, Range, Gen.Bool, MaybeQuery)
-                    .Select((i, c, b, m, s, r, v, q) => new ScanRequest(i, c, b, m, s, r, v, q))),
+                    .Select((i, c, b, m, s, r, v, q) => new ScanRequest(i, c, b, m, s, r, v, q))
+                    .Select(HistoryGen.Query.Null(), (scan, history) => scan with { History = history })),
             [typeof(ScanReply)] = Of(
                 Gen.Select(
                         Gen.Select(Number, Gen.Enum<ReadStatus>(), Item.List[0, 4], Bytes), MaybeView, MaybeText,
-                        Gen.Select(Number, Number, Number), Error)
-                    .Select((a, v, t, n, e) =>
+                        Gen.Select(Number, Number, Number), Error, HistoryGen.Page.Null())
+                    .Select((a, v, t, n, e, h) =>
                         new ScanReply(a.Item1, a.Item2, a.Item3, a.Item4, v, t, n.Item1, n.Item2, n.Item3)
                         {
                             Error = e,
+                            History = h,
                         })),
             [typeof(WatchRequest)] = Of(
                 Gen.Select(Number, Range, Number, Gen.Bool, Gen.Bool, Gen.Bool, Id)

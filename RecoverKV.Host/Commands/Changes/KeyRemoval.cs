@@ -6,7 +6,7 @@ namespace RecoverKV.Host.Commands.Changes;
 
 /// <summary>The summary of a command that removes data inside a key space. It costs a read, so a real run shows it only
 /// on a terminal.</summary>
-internal static class KeyChange
+internal static class KeyRemoval
 {
     /// <summary>Returns whether the command is to go on.</summary>
     public static async Task<bool> AnnounceAsync(
