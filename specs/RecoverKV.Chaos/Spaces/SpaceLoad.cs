@@ -3,6 +3,7 @@ using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Client;
 using RecoverKV.Simulation.Linearizability;
+using HistoryEntry = RecoverKV.Chaos.History.HistoryEntry;
 
 namespace RecoverKV.Chaos.Spaces;
 
