@@ -135,6 +135,14 @@ internal sealed partial class LazyClient
         CallAsync(
             client => client.UpdateMemberAsync(name, address, expectedVersion, cancellationToken), cancellationToken);
 
+    public Task<RevertPlan> PlanRevertAsync(
+        KeyRange range, RevertTarget target, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.PlanRevertAsync(range, target, cancellationToken), cancellationToken);
+
+    public Task<RevertResult> RevertAsync(
+        KeyRange range, RevertTarget target, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.RevertAsync(range, target, cancellationToken), cancellationToken);
+
     public Task<ClusterMembership> AddObserverAsync(
         string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
         CallAsync(

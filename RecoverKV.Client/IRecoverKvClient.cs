@@ -150,6 +150,16 @@ public interface IRecoverKvClient
         KeyRange range, DateTimeOffset time, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetRevisionAtAsync)}.");
 
+    /// <inheritdoc cref="RecoverKvClient.PlanRevertAsync"/>
+    Task<RevertPlan> PlanRevertAsync(
+        KeyRange range, RevertTarget target, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PlanRevertAsync)}.");
+
+    /// <inheritdoc cref="RecoverKvClient.RevertAsync"/>
+    Task<RevertResult> RevertAsync(
+        KeyRange range, RevertTarget target, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RevertAsync)}.");
+
     /// <inheritdoc cref="RecoverKvClient.AddObserverAsync"/>
     Task<ClusterMembership> AddObserverAsync(
         string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>

@@ -1,0 +1,152 @@
+using System.Globalization;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Client.Reverts;
+
+/// <summary>Reads the <see cref="RevertCase"/> of each key, and spools the steps. Everything is read before the first
+/// write, because a revert's own writes can compact the history that it needs.</summary>
+internal sealed class RevertPlanner(
+    RecoverKvClient client, ClusterView view, KeyRange range, RevertTarget target, CancellationToken cancellation)
+{
+    private long _revision, _present;
+    private HashSet<long>? _leases;
+
+    public async Task<RevertPlan> PlanAsync()
+    {
+        await ReadPresentAsync().ConfigureAwait(false);
+        // The nodes check the rights for both branches. Without conditions, the second one never runs.
+        await client.ExecuteAsync(new Transaction([], [], [Operation.Delete(range)]), cancellation)
+            .ConfigureAwait(false);
+        var spool = new RevertSpool(target.MaxBytesInMemory);
+        try
+        {
+            var saved = SavedPlan.For(view.Cluster, range, target);
+            await (saved?.Path is { } path ? ResumeAsync(path, spool) : ReadAsync(spool)).ConfigureAwait(false);
+            var run = new RevertRun(client, view, spool, saved, _revision, _present);
+            return new RevertPlan(spool.Steps, token => Task.Run(() => run.CommitAsync(token), token))
+            {
+                Revision = _revision,
+                ReadRevision = _present,
+                Counts = spool.Counts,
+                IsAtomic = run.IsAtomic,
+                IsResumed = saved?.Path is not null,
+                Run = run,
+            };
+        }
+        catch
+        {
+            spool.Dispose();
+            throw;
+        }
+    }
+
+    private async Task ReadPresentAsync() =>
+        _present = (await client.History.WindowAsync(range, cancellation).ConfigureAwait(false)).Revision;
+
+    private async Task ReadAsync(RevertSpool spool)
+    {
+        _revision = target.Time is not { } time ? target.Revision
+            : await (target.Source?.RevisionAtAsync(time, cancellation)
+                ?? client.History.RevisionAtAsync(range, time, cancellation)).ConfigureAwait(false);
+        // Writes after this revision stay. That includes those that race with the planning.
+        var kept = target.IsUndo ? _revision : target.UnchangedSince > 0 ? target.UnchangedSince : _present;
+        if (target.Time is not null) await ReadPresentAsync().ConfigureAwait(false);
+        var cases = target.Source is { } source ? FromSourceAsync(source, kept) : FromHistoryAsync(kept);
+        await foreach (var each in cases.ConfigureAwait(false))
+        {
+            if (each.Plan() is not { } step) continue;
+            if (step.Action == RevertAction.Delete && await IsDetachedLockAsync(each.Now!).ConfigureAwait(false))
+                step = new RevertStep(step.Key, RevertAction.SkipLeased);
+            if (step.IsWrite && (Limits.Broken(step.Key, view) ?? Limits.Broken(step.Value, view)) is { } broken)
+                throw new InvalidRequestException($"An old version exceeds the cluster's limits. {broken.Message}");
+            spool.Add(step);
+        }
+    }
+
+    private IAsyncEnumerable<RevertCase> FromHistoryAsync(long kept)
+    {
+        if (_revision > _present)
+            throw new RevisionUnknownException($"Revision {_revision} does not exist yet; the newest is {_present}.");
+        var (from, to) = target.IsUndo ? (Math.Max(_revision - 1, 1), _revision) : (_revision, _present);
+        var later = client.ChangesAsync(range, Math.Clamp(kept, from, _present), _present, cancellation);
+        return client.ChangesAsync(range, from, to, cancellation)
+            .PairAsync(change => change.Key, later, change => change.Key)
+            .Select(pair => new RevertCase(
+                pair.Item.Key, pair.Item.Before, (pair.Other ?? pair.Item).After, pair.Other is not null));
+    }
+
+    private async IAsyncEnumerable<RevertCase> FromSourceAsync(IRevertSource source, long kept)
+    {
+        var old = target.IsUndo ? source.ChangesAsync(range, _revision, cancellation)
+            : source.RecordsAsync(range, _revision, cancellation).Select(item => new PastChange(item.Key, item, null));
+        var rows = WithPresentAsync(old, past => past.Key, kept, target.IsUndo ? null : key => new(key, null, null));
+        await foreach (var (past, now, isWritten) in rows.ConfigureAwait(false))
+        {
+            var differs = target.IsUndo
+                ? past.IsSuperseded || past.After?.ModRevision != now?.ModRevision
+                    || !RevertCase.AreAlike(past.After, now)
+                : now?.ModRevision > kept;
+            yield return new RevertCase(past.Key, past.Before, now, isWritten || differs);
+        }
+    }
+
+    private async Task ResumeAsync(string path, RevertSpool spool)
+    {
+        try
+        {
+            using var reader = new BinaryReader(File.OpenRead(path));
+            (_revision, var planned, var steps) = SavedPlan.Read(reader);
+            var rows = WithPresentAsync(steps.ToAsyncEnumerable(), step => step.Key, planned, null);
+            await foreach (var (step, now, isWritten) in rows.ConfigureAwait(false))
+                if ((step.IsWrite ? RevertCase.Of(step, now, isWritten).Plan() : step) is { } rest) spool.Add(rest);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new NotDoneException(
+                $"Cannot read {path}, the plan of an interrupted revert; delete it to plan again. {e.Message}", e);
+        }
+    }
+
+    // Adds to each item the present version of its key, and whether the key was written after a revision.
+    private IAsyncEnumerable<(T Item, KeyValue? Now, bool IsWritten)> WithPresentAsync<T>(
+        IAsyncEnumerable<T> items, Func<T, Key> keyOf, long after, Func<Key, T>? unpaired)
+    {
+        return items.PairAsync(keyOf, PresentAsync(), now => now.Key, unpaired)
+            .PairAsync(pair => keyOf(pair.Item), WrittenAsync(), change => change.Key)
+            .Select(pair => (pair.Item.Item, pair.Item.Other, pair.Other is not null));
+
+        // An archive may need so long for its first item that a revision chosen before it would be compacted.
+        async IAsyncEnumerable<KeyValue> PresentAsync()
+        {
+            await ReadPresentAsync().ConfigureAwait(false);
+            await foreach (var now in client.RecordsAsync(range, _present, cancellation).ConfigureAwait(false))
+                yield return now;
+        }
+
+        async IAsyncEnumerable<KeyChange> WrittenAsync()
+        {
+            var changes = client.KeptChangesAsync(range, after, _present, cancellation);
+            await foreach (var change in changes.ConfigureAwait(false)) yield return change;
+        }
+    }
+
+    // A plain put detaches the key NAME/LEASE of a lock or an election from its lease, but its owner keeps its place.
+    private async ValueTask<bool> IsDetachedLockAsync(KeyValue now)
+    {
+        var suffix = now.Key.Bytes[(now.Key.Bytes.Span.LastIndexOf((byte)'/') + 1)..];
+        if (now.Version == 1
+            || !long.TryParse(suffix.Span, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease))
+            return false;
+        _leases ??= [.. (await client.ListLeasesAsync(cancellation).ConfigureAwait(false)).Select(each => each.Lease)];
+        if (!_leases.Contains(lease)) return false;
+        try
+        {
+            return await client.RecordsAsync(KeyRange.Only(now.Key), now.CreateRevision, cancellation)
+                .AnyAsync(first => first.Lease == lease, cancellation).ConfigureAwait(false);
+        }
+        catch (CompactedException)
+        {
+            return true;
+        }
+    }
+}
