@@ -54,8 +54,9 @@ public sealed class HistoryAccessSpec(SecuredCluster secured) : IClassFixture<Se
     public async Task Both_versions_of_the_largest_keys_and_values_are_read()
     {
         var root = secured.Root;
-        Key[] keys = [new string('x', root.View.MaxKeyBytes), new string('y', root.View.MaxKeyBytes)];
-        var (range, value) = (KeyRange.Between("x", "z"), new byte[root.View.MaxValueBytes]);
+        var limits = await root.GetLimitsAsync();
+        Key[] keys = [new string('x', limits.MaxKeyBytes), new string('y', limits.MaxKeyBytes)];
+        var (range, value) = (KeyRange.Between("x", "z"), new byte[limits.MaxValueBytes]);
         foreach (var key in keys.Concat(keys)) await root.PutAsync(key, value);
         var last = (await root.GetHistoryAsync(new() { Range = range })).Entries[0].Revision;
 
