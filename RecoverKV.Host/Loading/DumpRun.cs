@@ -32,7 +32,8 @@ internal sealed class DumpRun(Terminal terminal, string name, RecordFormat forma
         var progress = new LoadProgress(
             terminal.Error, terminal.ErrorIsTerminal && !(IsStandardOutput(name) && terminal.OutputIsTerminal));
         var writer = new RecordWriter(
-            terminal, output, (item, buffer) => _encoder.Write(item.Key.Bytes.Span, item.Version.Value.Span, buffer))
+            terminal, output,
+            (item, buffer) => _encoder.Write(item.Key.Bytes.Span, item.Value.Span, buffer, item.Numbers.Lease))
         {
             Report = progress.WriteLine,
         };

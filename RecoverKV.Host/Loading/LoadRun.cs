@@ -70,6 +70,15 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
             terminal.Error.WriteLine($"left out {leased} {keys} with a lease or session, which would never expire");
         }
 
+        var (permanent, first) = _input?.Reader.ShownLeases ?? default;
+        if (permanent > 0)
+        {
+            terminal.Error.WriteLine(
+                $"recoverkv: warning: the input shows a lease or TTL for {Excerpt.Of(first)}"
+                + (permanent > 1 ? $" and {permanent - 1} more" : "")
+                + "; `load` makes such keys permanent, and the key of a lock blocks that lock until it is deleted");
+        }
+
         if (result.Failure is { } failure)
         {
             var where = result.FailedLine > 0 ? $"line {result.FailedLine}: " : "";

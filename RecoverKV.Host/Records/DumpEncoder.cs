@@ -16,14 +16,14 @@ internal sealed class DumpEncoder(RecordFormat format, string fileName)
     /// <summary>Whether <c>load</c> is to be told the format, because the file name does not say it.</summary>
     public bool NeedsFormat => RecordFormat.Choose(null, fileName) != format;
 
-    /// <summary>As <see cref="RecordFormat.Write"/>.</summary>
-    public string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output)
+    /// <summary>Writes one record. Returns null, or why the format cannot hold it.</summary>
+    public string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output, long lease = 0)
     {
         var before = _start.WrittenCount;
         var sampled = before < Sample.MaxBytes;
         if (before == 0 && format is CsvFormat && IsBareHeader(key, value))
             _start.Write<byte>([(byte)'"', .. key, (byte)'"', (byte)',', .. value, (byte)'\n']);
-        else if (format.Write(key, value, sampled ? _start : output) is { } error)
+        else if (format.Write(key, value, lease, sampled ? _start : output) is { } error)
             return error;
         if (sampled) output.Write(_start.WrittenSpan[before..]);
         _valueEndsWithCr |= value is [.., (byte)'\r'];

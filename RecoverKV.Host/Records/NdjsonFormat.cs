@@ -25,13 +25,19 @@ internal sealed class NdjsonFormat : RecordFormat
     public override bool AllowsByteOrderMark => true;
 
     /// <inheritdoc/>
-    public override string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output)
+    public override string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output) =>
+        Write(key, value, 0, output);
+
+    /// <inheritdoc/>
+    public override string? Write(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, IBufferWriter<byte> output)
     {
         using (var writer = new Utf8JsonWriter(output, Writing))
         {
             writer.WriteStartObject();
             WriteProperty(writer, "key", key);
             WriteProperty(writer, "value", value);
+            if (lease != 0) writer.WriteNumber("lease", lease);
             writer.WriteEndObject();
         }
 

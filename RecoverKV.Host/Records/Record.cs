@@ -26,6 +26,9 @@ internal enum InputKind
 /// <param name="Kind">Parsers also return pieces that hold no record. <see cref="RecordReader"/> does not.</param>
 internal readonly record struct InputRecord(long Line, Record Record, string? Error, InputKind Kind = InputKind.Record)
 {
+    /// <summary>Whether the input gives the record a lease, session or TTL, which a load does not keep.</summary>
+    public bool ShowsLease { get; init; }
+
     public static InputRecord Bad(string error) => new(0, default, error);
 
     public static InputRecord Skipped(InputKind kind) => new(0, default, null, kind);

@@ -32,6 +32,9 @@ internal sealed class RecordReader(
     /// <summary>How many leased keys were left out.</summary>
     public long Leased { get; private set; }
 
+    /// <summary>How many of the returned records show a lease, and the key of the first.</summary>
+    public (long Count, byte[]? First) ShownLeases { get; private set; }
+
     private ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
     /// <summary>The longest record that can hold a key and value of this size. JSON needs up to six bytes for one, and
@@ -73,6 +76,8 @@ internal sealed class RecordReader(
         {
             item = item with { Line = _line + item.Line };
             Advance(length);
+            if (item is { ShowsLease: true, Error: null })
+                ShownLeases = (ShownLeases.Count + 1, ShownLeases.First ?? item.Record.Key);
             if (item.Kind == InputKind.Record) return true;
             if (item.Kind == InputKind.Blank) Blank++;
             else if (item.Kind == InputKind.Leased) Leased++;

@@ -62,6 +62,7 @@ internal sealed class GetRange
                 {
                     if (keys) json.WriteBytes("key", item.Key.Bytes, form);
                     if (values) json.WriteBytes("value", item.Version.Value, form);
+                    if (keys && values && item.Numbers.Lease != 0) json.WriteNumber("lease", item.Numbers.Lease);
                 });
                 return null;
             }

@@ -53,7 +53,7 @@ internal static class ScanCommand
                     : RecordFormat.Choose(isJson ? "ndjson" : parsed.GetValue(format), null);
                 return (client, cancellation) => PrintAsync(
                     context.Terminal, ItemsAsync(client, options, parsed.GetValue(limit), cancellation), chosen, form,
-                    isJson);
+                    isJson, mayBeLoaded: options.Revision != 0 || parsed.GetValue(format) is not null);
             });
         range = new RangeArguments(command, "Print");
         command.With(after, revision, limit, reverse, keys, count);
@@ -97,13 +97,17 @@ internal static class ScanCommand
     /// <param name="format">Null for keys only.</param>
     /// <param name="form">The form of keys and values.</param>
     /// <param name="isJson">Whether keys alone are printed as JSON.</param>
+    /// <param name="mayBeLoaded">Whether to warn of leases that the format cannot show.</param>
     private static async Task<int> PrintAsync(
-        Terminal terminal, IAsyncEnumerable<ScanItem> items, RecordFormat? format, ByteForm form, bool isJson)
+        Terminal terminal, IAsyncEnumerable<ScanItem> items, RecordFormat? format, ByteForm form, bool isJson,
+        bool mayBeLoaded)
     {
+        var hasLeases = false;
         string? Write(ScanItem item, IBufferWriter<byte> output)
         {
             var key = form.Print(item.Key.Bytes.Span);
-            if (format is not null) return format.Write(key, form.Print(item.Version.Value.Span), output);
+            hasLeases |= item.Numbers.Lease != 0;
+            if (format is not null) return format.Write(key, form.Print(item.Value.Span), item.Numbers.Lease, output);
             if (isJson)
             {
                 JsonOutput.Write(output, json => json.WriteBytes("key", item.Key.Bytes, form));
@@ -118,6 +122,10 @@ internal static class ScanCommand
 
         var writer = new RecordWriter(terminal, terminal.Output, Write);
         await writer.WriteAsync(items);
+        if (hasLeases && mayBeLoaded && format is TsvFormat or CsvFormat)
+            terminal.Error.WriteLine(
+                $"recoverkv: warning: some keys have a lease or TTL, which {format.Name} does not show; `load` would "
+                + "make them permanent, unlike `revert`");
         if (writer.Refused == 0) return ExitCode.Done;
         terminal.Error.WriteLine(
             $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written} keys; use --hex"

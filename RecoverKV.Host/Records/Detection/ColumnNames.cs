@@ -29,7 +29,8 @@ internal static class ColumnNames
         if (row.IsMalformed || row.Cells.Count == 2 && row.Text.Span is [(byte)'"', .., not (byte)'"']) return null;
         var names = Enumerable.Range(0, row.Width).Select(i => Normalize(row.Cell(i))).ToList();
         var (key, value) = (IndexOfFirst(names, Keys), IndexOfFirst(names, Values));
-        return key >= 0 && value >= 0 ? new TableColumns(key, value, names.Count) : null;
+        var lease = row.Cells.FindIndex(cell => LeaseField.IsName(cell.AsSpan().Trim(" \""u8)));
+        return key >= 0 && value >= 0 ? new TableColumns(key, value, names.Count, lease) : null;
     }
 
     /// <summary>Whether a record would be taken for a header if it were the first row of a table.</summary>

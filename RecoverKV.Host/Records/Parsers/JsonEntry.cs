@@ -85,7 +85,7 @@ internal static class JsonEntry
     private static InputRecord ParseObject(ref Utf8JsonReader reader, JsonDialect dialect)
     {
         Field key = new("key"), value = new("value");
-        var (leased, foreign) = (false, false);
+        var (leased, showsLease, foreign) = (false, false, false);
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             string? error = null;
@@ -100,7 +100,9 @@ internal static class JsonEntry
             else
             {
                 foreign |= dialect == JsonDialect.Detected && IsForeign(reader);
+                var isLease = LeaseField.IsName(reader.ValueSpan);
                 leased |= SkipProperty(ref reader, dialect);
+                showsLease |= isLease && LeaseField.IsSet(reader.ValueSpan);
             }
 
             if (error is not null) return InputRecord.Bad(error);
@@ -112,7 +114,7 @@ internal static class JsonEntry
                 "the record is from etcd or Consul, unlike the first; load it with --format etcd or --format consul");
         if (leased) return InputRecord.Skipped(InputKind.Leased);
         return value.Bytes is not null || dialect is JsonDialect.Etcd or JsonDialect.Consul
-            ? InputRecord.Of(key.Bytes, value.Bytes ?? [])
+            ? InputRecord.Of(key.Bytes, value.Bytes ?? []) with { ShowsLease = showsLease }
             : InputRecord.Bad("missing \"value\" property");
     }
 

@@ -12,8 +12,9 @@ internal sealed record TableDialect(CsvSyntax Syntax, bool Quoted)
     public bool TrimTrailingTabs { get; init; }
 }
 
-/// <summary>The positions of the key and value columns, from 0, and the number of columns.</summary>
-internal readonly record struct TableColumns(int Key, int Value, int Count)
+/// <summary>The positions of the key and value columns, from 0, the number of columns, and the position of a
+/// <see cref="LeaseField"/> or -1.</summary>
+internal readonly record struct TableColumns(int Key, int Value, int Count, int Lease = -1)
 {
     public static TableColumns Default => new(0, 1, 2);
 }
@@ -95,10 +96,14 @@ internal sealed class TableParser(TableDialect dialect) : RecordParser
         _cells.Clear();
         if (Split(row, _cells) is { } error) return InputRecord.Bad(error);
         if (IsBlank(_cells)) return InputRecord.Skipped(InputKind.Blank);
-        var (key, value, count) = dialect.Columns;
+        var (key, value, count, lease) = dialect.Columns;
         while (_cells.Count > count && _cells[^1].Length == 0) _cells.RemoveAt(_cells.Count - 1);
         if (_cells.Count <= count && _cells.Count > Math.Max(key, value))
-            return InputRecord.Of(_cells[key], _cells[value]);
+        {
+            var showsLease = lease >= 0 && lease < _cells.Count && LeaseField.IsSet(_cells[lease]);
+            return InputRecord.Of(_cells[key], _cells[value]) with { ShowsLease = showsLease };
+        }
+
         if (count > 2 || _syntax.Delimiter != ',')
             return InputRecord.Bad($"expected {count} fields, got {_cells.Count}");
         return InputRecord.Bad(_cells.Count > count ? CsvSyntax.TooManyFields : CsvSyntax.OneField);

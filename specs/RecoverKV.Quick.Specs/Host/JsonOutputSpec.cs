@@ -15,7 +15,7 @@ public sealed class JsonOutputSpec
     [InlineData("get k", 0, "{'key':'k','value':'1'," + Metadata + "}")]
     [InlineData("get 6b --hex", 0, "{'key':'6b','value':'31'," + Metadata + "}")]
     [InlineData("get k --available", 0, "{'key':'k','value':'1','uid':#}")]
-    [InlineData("get k --prefix", 0, "{'key':'k','value':'1'}", "{'keyBase64':'a/8=','valueBase64':'/g=='}")]
+    [InlineData("get k --prefix", 0, "{'key':'k','value':'1','lease':7}", "{'keyBase64':'a/8=','valueBase64':'/g=='}")]
     [InlineData("get absent", 1)]
     [InlineData("put new v", 0, "{'uid':#,'revision':4}")]
     [InlineData("put k v", 0, "{'uid':#,'revision':4,'previous':'1'}")]
@@ -24,7 +24,7 @@ public sealed class JsonOutputSpec
     [InlineData("cas new v --absent", 0, "{'succeeded':true,'uid':#,'revision':4}")]
     [InlineData("cas k v --absent", 1, "{'succeeded':false,'currentUid':#}")]
     [InlineData("incr k", 0, "{'sum':2}")]
-    [InlineData("scan", 0, "{'key':'k','value':'1'}", "{'keyBase64':'a/8=','valueBase64':'/g=='}")]
+    [InlineData("scan", 0, "{'key':'k','value':'1','lease':7}", "{'keyBase64':'a/8=','valueBase64':'/g=='}")]
     [InlineData("scan --keys", 0, "{'key':'k'}", "{'keyBase64':'a/8='}")]
     [InlineData("scan --count", 0, "{'count':2}")]
     [InlineData(
