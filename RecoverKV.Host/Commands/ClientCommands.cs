@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Host.Commands.KeyHistory;
 
 namespace RecoverKV.Host.Commands;
 
@@ -14,6 +15,8 @@ internal static class ClientCommands
         CasCommand.Create(context),
         ScanCommand.Create(context),
         IncrCommand.Create(context),
+        HistoryCommand.Create(context),
+        RevertCommand.Create(context),
         WatchCommand.Create(context),
         LeaseCommands.Create(context),
         LockCommand.Create(context),

@@ -24,6 +24,9 @@ internal sealed class CommandContext
     /// <summary>The standard input, for a command that reads it; null in the shell, which reads it itself.</summary>
     public Stream? FreeInput => _shared is null ? Terminal.Input : null;
 
+    /// <summary>The key space of the shell; null outside it.</summary>
+    public string? ShellSpace => _shared?.Space;
+
     /// <summary>The nodes to ask first.</summary>
     public Option<string> Contact { get; } = Contacts.NewOption(
         $"The nodes to connect to; the rest are discovered. Default: ${Contacts.Variable}, those of the profile, or "

@@ -25,6 +25,7 @@ internal static class HelpTopics
     [
         new("Run a cluster", "up", "init", "node", "certs"),
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
+        new("See and take back changes", "history", "revert"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
         new("Import and export", "load", "dump", "import", "export"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "archive", "restore", "rescue"),
@@ -156,9 +157,35 @@ internal static class HelpTopics
             """
             Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
             code 1 if there was nothing to delete. An empty prefix is refused. `del` is an alias.
+
+            With --prefix, standard error shows the `revert` that takes the delete back. --dry-run says whether that
+            would be possible.
             """,
             "recoverkv delete greeting",
             "recoverkv delete --prefix sessions/"),
+        "history" => new(
+            """
+            Prints one line per revision, newest first: its number, time and user, and what it did to these keys.
+            Deleted keys are included. Standard error says how far back the history reaches. Exits with code 1 if it
+            has no change of these keys.
+
+            With --from, no cluster is needed.
+            """,
+            "recoverkv history config/app --diff",
+            "recoverkv history config/ --prefix --revision 42",
+            "recoverkv history config/ --prefix --from s3://backups/kv"),
+        "revert" => new(
+            """
+            Writes the old values as new revisions, and deletes the keys that did not exist then. Watchers see these
+            writes, and another revert takes them back. A large revert is not atomic; if it is interrupted, run the same
+            command again.
+
+            It never overwrites a write that races with it, and skips keys that had or have a lease or TTL. It lists
+            the keys that it skips, and exits with code 1 if one of them has changed. See docs/operate/recovery.md.
+            """,
+            "recoverkv revert config/ --prefix --revision 42",
+            "recoverkv revert config/ --prefix --to-time 10m --dry-run",
+            "recoverkv revert config/app --to-revision 17 --from s3://backups/kv"),
         "scan" => new(
             """
             Prints one record per key, sorted by the bytes of the key. Select the keys with a prefix, or with --from and
@@ -559,8 +586,8 @@ internal static class HelpTopics
             "recoverkv checkpoint node2"),
         "compact" => new(
             """
-            Every write that changes something creates a new revision, and nodes keep recent ones for `get --revision`,
-            `scan --revision` and `watch --revision`.
+            Every write that changes something creates a new revision, and nodes keep recent ones for `history`,
+            `revert`, `get --revision`, `scan --revision` and `watch --revision`.
 
             After compaction, reads and watches at earlier revisions fail. Current values are not affected. Nodes also
             compact their history automatically; see the recoverkv.history settings.

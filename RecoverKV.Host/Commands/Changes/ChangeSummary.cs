@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Text.Json;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Changes;
@@ -16,6 +17,15 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
 
     /// <summary>Until when the removed data can be brought back; null if it cannot.</summary>
     public DateTimeOffset? KeptUntil { get; init; }
+
+    /// <summary>How it can be undone, or why not, if <see cref="KeptUntil"/> does not say enough.</summary>
+    public string? Undo { get; init; }
+
+    /// <summary>The command's own lines.</summary>
+    public IEnumerable<(string Label, string Text)> Details { get; init; } = [];
+
+    /// <summary>Writes the command's own JSON fields.</summary>
+    public Action<Utf8JsonWriter>? WriteDetails { get; init; }
 
     /// <summary>The kept data that may give way.</summary>
     public IReadOnlyList<SummaryStore> Evicted { get; init; } = [];
@@ -46,7 +56,9 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         if (Removed is not null) yield return $"  removes  {FailureText.OneLine($"{Removed}")}";
         if (Source is not null) yield return $"  source   {FailureText.OneLine($"{Source}")}";
         foreach (var store in Evicted) yield return $"  evicts   {FailureText.OneLine($"{store}")}";
-        if (Removed is not null)
+        foreach (var (label, text) in Details) yield return $"  {label,-8} {text}";
+        if (Undo is not null) yield return $"  undo     {Undo}";
+        else if (Removed is not null)
             yield return $"  undo     {(KeptUntil is { } until ? $"possible until {Show(until)}" : "not possible")}";
     }
 
@@ -60,5 +72,6 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         if (Evicted.Count > 0) json.WriteObjects("evicts", Evicted, store => store.WriteFields(json));
         json.WriteString("keptUntil", KeptUntil is { } until ? Show(until) : null);
         json.WriteStrings("warnings", Warnings);
+        WriteDetails?.Invoke(json);
     });
 }

@@ -11,7 +11,7 @@ internal static class KeyRemoval
     /// <summary>Returns whether the command is to go on.</summary>
     public static async Task<bool> AnnounceAsync(
         Terminal terminal, ParseResult parsed, RecoverKvClient client, Func<Task<(long? Keys, string Detail)>> read,
-        CancellationToken cancellation)
+        CancellationToken cancellation, Func<ChangeSummary, Task<ChangeSummary>>? addUndo = null)
     {
         var isDryRun = ChangeSummary.IsDryRun(parsed);
         if (!isDryRun && !terminal.ErrorIsTerminal) return true;
@@ -22,7 +22,8 @@ internal static class KeyRemoval
             var removed = new SummaryStore(client.Space, view.Cluster, keys, detail);
             // "delete" alone is the deletion of a whole space.
             var action = parsed.CommandResult.Command.Name is not "delete" and var name ? name : "delete-keys";
-            return new ChangeSummary(action, client.Space, removed).Announce(terminal, parsed);
+            var summary = new ChangeSummary(action, client.Space, removed);
+            return (addUndo is null ? summary : await addUndo(summary)).Announce(terminal, parsed);
         }
         catch (PermissionDeniedException) when (!isDryRun)
         {

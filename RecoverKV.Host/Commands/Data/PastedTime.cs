@@ -23,16 +23,16 @@ internal sealed class PastedTime
         (11, "AEDT"), (12, "NZST"), (13, "NZDT"),
     ];
 
-    private readonly string _text;
+    private readonly string _text, _option;
     private string _rest;
 
-    private PastedTime(string text) =>
-        (_text, _rest) = (text, Regex.Replace(text, @"\s+", " ").Trim(' ', '"', '\'', '[', ']').Replace('\u2212', '-'));
+    private PastedTime(string text, string option) => (_text, _option, _rest) =
+        (text, option, Regex.Replace(text, @"\s+", " ").Trim(' ', '"', '\'', '[', ']').Replace('\u2212', '-'));
 
     /// <exception cref="UsageException">It is not one moment in the past.</exception>
-    public static DateTimeOffset Parse(string text, DateTimeOffset now)
+    public static DateTimeOffset Parse(string text, DateTimeOffset now, string option = "--time")
     {
-        var pasted = new PastedTime(text);
+        var pasted = new PastedTime(text, option);
         if (Durations.WithUnits(Regex.Replace(pasted._rest, " ago$", "")) is >= 0 and < 1e9 and { } seconds)
             return now.AddSeconds(-seconds);
         var time = pasted.UnixTime() ?? pasted.CalendarTime();
@@ -122,9 +122,9 @@ internal sealed class PastedTime
         return match;
     }
 
-    private UsageException Refuse(string problem) => new($"--time: \"{_text}\" {problem}");
+    private UsageException Refuse(string problem) => new($"{_option}: \"{_text}\" {problem}");
 
     private UsageException Unreadable() => new(
-        "--time: expected a time with its zone, such as 2026-03-01T14:30:00Z or the output of `date -R`, or an age such "
-        + $"as 10m, got \"{_text}\"");
+        $"{_option}: expected a time with its zone, such as 2026-03-01T14:30:00Z or the output of `date -R`, or an age "
+        + $"such as 10m, got \"{_text}\"");
 }

@@ -41,6 +41,8 @@ internal sealed class StepProgress(Terminal terminal) : IDisposable
         lock (_gate) _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));
     }
 
+    public void Warn(string message) => Report($"warning: {message}");
+
     /// <summary>Erases the line of a terminal.</summary>
     public void Clear()
     {

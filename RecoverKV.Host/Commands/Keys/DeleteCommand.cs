@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.KeyHistory;
 
 namespace RecoverKV.Host.Commands;
 
@@ -21,14 +22,19 @@ internal static class DeleteCommand
                 var (isPrefix, count) = (parsed.GetValue(prefix), 0L);
                 var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Only(key);
                 if ((isPrefix || ChangeSummary.IsDryRun(parsed))
-                    && !await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                    && !await KeyRemoval.AnnounceAsync(
+                        context.Terminal, parsed, client, CountAsync, cancellation,
+                        summary => DeleteUndo.AddAsync(summary, parsed, client, range, cancellation)))
                     return count > 0 ? ExitCode.Done : ExitCode.Negative;
                 var isDone = isPrefix
-                    ? await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation)
+                    ? await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation, UndoOf)
                     : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
                 if (isDone) return ExitCode.Done;
                 context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
                 return ExitCode.Negative;
+
+                string UndoOf(long revision) =>
+                    RevertLine.Of(context, parsed, key, isPrefix: true, $"--revision {revision}");
 
                 async Task<(long?, string)> CountAsync()
                 {
@@ -65,7 +71,8 @@ internal static class DeleteCommand
     }
 
     private static async Task<bool> DeleteRangeAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation)
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation,
+        Func<long, string>? undoOf = null)
     {
         var result = await client.Transaction().Then(Operation.Delete(range)).CommitAsync(cancellation);
         long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
@@ -79,6 +86,11 @@ internal static class DeleteCommand
             json.WritePosition(result.Uid, result.Revision);
             if (result.IsOmitted) json.WriteBoolean("omitted", true);
         });
+        // If nothing was deleted, the revision is that of another write.
+        if (undoOf is not null)
+            terminal.Error.WriteLine(count is null
+                ? "to take this back, find its revision with `history`, and use `revert`"
+                : $"to take this back: {undoOf(result.Revision)}");
         return true;
     }
 }

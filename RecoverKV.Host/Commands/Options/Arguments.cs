@@ -161,6 +161,10 @@ internal static class Arguments
         return option;
     }
 
+    /// <summary>The same under another name.</summary>
+    public static Option<long> Revision(string name, string description) =>
+        Parsed<long>(name, description, "N", RevisionText, PositiveOf);
+
     /// <summary>The same as a word of its own.</summary>
     public static Argument<long> Revision() => new("REVISION")
     {

@@ -17,6 +17,9 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
 
     private ObjectName? _reading;
 
+    /// <summary>Whether the command has the option <c>--uid</c>, which errors may then suggest.</summary>
+    public bool SuggestsUid { get; init; } = true;
+
     /// <summary>Returns the state, and the last uid that the archive has.</summary>
     /// <exception cref="ArchiveException">The point cannot be restored.</exception>
     public async Task<(Replay Replay, long NewestUid)> ReadAsync(Target target, CancellationToken cancellation)
@@ -52,7 +55,7 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
         }
     }
 
-    private static Chain Plan(Inventory inventory, long uid, long revision, string? problem)
+    private Chain Plan(Inventory inventory, long uid, long revision, string? problem)
     {
         var snapshot = inventory.Snapshots.LastOrDefault(name => name.End.Uid <= uid && name.End.Revision <= revision)
             ?? throw (problem is null ? TooEarly(inventory) : new ArchiveException(problem));
@@ -67,8 +70,9 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
     private static ArchiveException TooEarly(Inventory inventory) =>
         new($"the archive starts after that point, at {inventory.Snapshots[0].End}");
 
-    private static ArchiveException InHole(Inventory inventory, Point end, string? problem = null) => new(
-        $"{problem ?? inventory.DescribeGap(end)}. The last point before it is {end}; use --uid {end.Uid} for that");
+    private ArchiveException InHole(Inventory inventory, Point end, string? problem = null) => new(
+        $"{problem ?? inventory.DescribeGap(end)}. The last point before it is {end}"
+        + (SuggestsUid ? $"; use --uid {end.Uid} for that" : ""));
 
     // The last mark at or before the time. The search starts at the object that is nearest in time, so that objects
     // from a node with a wrong clock do not mislead it.

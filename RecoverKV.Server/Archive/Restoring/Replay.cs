@@ -57,8 +57,9 @@ internal sealed class Replay(ClusterArchive archive)
         _time = name.End.Time;
     }
 
-    /// <summary>Applies the entries of a segment that the state lacks, up to a uid or a revision.</summary>
-    public void Apply(SegmentName name, Segment segment, long uid, long revision)
+    /// <summary>Applies the entries of a segment that the state lacks, up to a uid or a revision. It also stops
+    /// before a compaction that would discard changes above the revision <paramref name="kept"/>.</summary>
+    public void Apply(SegmentName name, Segment segment, long uid, long revision, long kept = long.MaxValue)
     {
         var marks = new Queue<Mark>(segment.Marks.Where(mark => mark.Uid > State.Applied.Value));
         var batches = segment.Requests().Skip((int)(State.Applied.Value + 1 - name.First))
@@ -72,6 +73,7 @@ internal sealed class Replay(ClusterArchive archive)
                 foreach (var request in batch)
                 {
                     if (State.Applied.Value >= uid || State.Revision >= revision) return;
+                    if (State.Revision > kept && request.Command is Compact compact && compact.Revision > kept) return;
                     _time = marks.TryPeek(out var mark) ? Math.Clamp(mark.Time, 0, Point.MaxTime) : name.End.Time;
                     // The entries of a sequencer of 0.5.0 have no time, but their marks do.
                     var isMarked = request.Time == 0 && mark is { IsCoarse: false };

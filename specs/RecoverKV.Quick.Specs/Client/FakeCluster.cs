@@ -99,6 +99,11 @@ internal sealed class FakeCluster : IAsyncDisposable
     internal void EndLease(long id) =>
         Write(WriteRequestCodec.Create(KeyValueState.OfSequencer, 1, 0, [], command: new RevokeLease(id)));
 
+    internal void SetDeleteRoom(DeleteRoom room)
+    {
+        lock (_gate) _state.DeleteRoom = room;
+    }
+
     internal ReadAnswer Read(Read read)
     {
         lock (_gate) return _state.Answer(read, 0);

@@ -76,15 +76,17 @@ public sealed class CommandLineSpec
     [InlineData("-c @ get a/2 --from-key --limit 1", "a/2\ny\n")]
     [InlineData("-c @ get a/ --prefix --rev 2", "a/1\nx\n")]
     [InlineData("-c @ get c --prefix", "")]
-    [InlineData("-c @ del --prefix a/", "deleted 2\n")]
+    [InlineData(
+        "-c @ del --prefix a/", "deleted 2\n",
+        "to take this back: recoverkv revert a/ --prefix --revision 5 --contact @ --profile none\n")]
     [InlineData("-c @ watch --prefix b --prev-kv --rev 2 --limit 1", "4 put b z\n")]
     [InlineData("--json lease --endpoints @ grant 5 --id 9", "{\"lease\":9,\"ttl\":5}\n")]
-    public async Task The_habits_of_etcdctl_work(string line, string output)
+    public async Task The_habits_of_etcdctl_work(string line, string output, string error = "")
     {
         await using var cluster = new FakeCluster();
         foreach (var pair in new[] { "a/1 x", "a/2 y", "b z" }) await CommandRun.OfAsync(cluster, $"put {pair}");
         Assert.Equal(
-            CommandRun.Success(output),
+            new CommandRun(0, output, error.Replace("@", cluster.ContactPoints[0])),
             await CommandRun.OfAsync(line.Replace("@", cluster.ContactPoints[0]).Split(' ')));
     }
 

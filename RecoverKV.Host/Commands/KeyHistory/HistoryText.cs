@@ -1,0 +1,100 @@
+using System.CommandLine;
+using System.Text;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Server;
+
+namespace RecoverKV.Host.Commands.KeyHistory;
+
+/// <summary>Prints a history. Text is escaped in a pipe too, so that no key, value or name can forge a line.</summary>
+internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteForm form, bool showsDiff)
+{
+    public static string Keys(long count) => count == 1 ? "1 key" : FormattableString.Invariant($"{count:N0} keys");
+
+    public static string Show(Key key, ByteForm form) =>
+        Encoding.UTF8.GetString(ControlCharacters.Escape(form.Print(key.Bytes.Span), keepLayout: false));
+
+    public static string? Show(DateTimeOffset? time) => time is { } known ? ChangeSummary.Show(known) : null;
+
+    /// <summary>Prints a revision, and those of its changes that are given.</summary>
+    public async Task PrintAsync(
+        HistoryEntry entry, IAsyncEnumerable<KeyChange> changes, CancellationToken cancellation)
+    {
+        var (total, shown) = (entry.Created + entry.Changed + entry.Deleted, 0L);
+        var (cause, removed) = entry.Cause switch
+        {
+            ChangeCause.Request => ("request", "deleted"),
+            ChangeCause.LeaseExpired => ("expiry", "expired"),
+            ChangeCause.LeaseRevoked => ("revocation", "revoked"),
+            _ => ("unknown", "deleted or expired"),
+        };
+        var author = entry.Author switch
+        {
+            ChangeAuthor.User => "user",
+            ChangeAuthor.NoLogin => "anonymous",
+            ChangeAuthor.Node => "cluster",
+            _ => "unknown",
+        };
+        (string Verb, long Count)[] parts =
+            [("created", entry.Created), ("changed", entry.Changed), (removed, entry.Deleted)];
+        var what = parts.Where(part => part.Count > 0)
+            .Select(part => $"{part.Verb} {(total == 1 ? Quoted(Show(entry.FirstKey, form)) : Keys(part.Count))}");
+        var user = entry.User is { } name ? Quoted(ControlCharacters.Escape(name)) : $"({author})";
+        var line = $"{entry.Revision,-6}  {Show(entry.Time) ?? "(unknown)",-20}  {user,-11}  {string.Join(", ", what)}";
+        JsonOutput.Print(terminal, parsed, line, json =>
+        {
+            json.WriteNumber("revision", entry.Revision);
+            json.WriteString("time", Show(entry.Time));
+            json.WriteString("user", entry.User);
+            json.WriteString("author", author);
+            json.WriteString("cause", cause);
+            json.WriteNumber("created", entry.Created);
+            json.WriteNumber("changed", entry.Changed);
+            json.WriteNumber("deleted", entry.Deleted);
+            json.WriteBytes("firstKey", entry.FirstKey.Bytes, form);
+        });
+        await foreach (var change in changes.WithCancellation(cancellation))
+        {
+            Print(entry.Revision, change, isNamed: total == 1);
+            shown++;
+        }
+
+        if (shown > 0 && shown < total && !JsonOutput.IsRequested(parsed))
+            terminal.Out.WriteLine($"  ... and {Keys(total - shown)}; --revision {entry.Revision} shows all");
+    }
+
+    // A user may be named "(cluster)", and a key "2 keys".
+    private static string Quoted(string text) => text.Any(c => char.IsWhiteSpace(c) || c is '(' or '"')
+        ? $"\"{text.Replace("\"", "\\\"", StringComparison.Ordinal)}\""
+        : text;
+
+    private void Print(long revision, KeyChange change, bool isNamed)
+    {
+        var (key, before, after) = change;
+        var kind = before is null ? "created" : after is null ? "deleted" : "changed";
+        JsonOutput.Print(terminal, parsed, isNamed ? null : $"  {kind} {Quoted(Show(key, form))}", json =>
+        {
+            json.WriteNumber("revision", revision);
+            json.WriteString("change", kind);
+            json.WriteBytes("key", key.Bytes, form);
+            if (showsDiff && before is not null) json.WriteBytes("previous", before.Value, form);
+            if (showsDiff && after is not null) json.WriteBytes("value", after.Value, form);
+        });
+        if (!showsDiff || JsonOutput.IsRequested(parsed)) return;
+        var lines = TextDiff.Of(Value(before), Value(after)) ??
+        [
+            new(DiffKind.Skipped, $"binary, from {Value(before).Length} to {Value(after).Length} bytes; use --hex"),
+        ];
+        foreach (var (each, text) in lines)
+        {
+            var sign = each switch { DiffKind.Added => '+', DiffKind.Removed => '-', DiffKind.Same => ' ', _ => '@' };
+            terminal.Output.Write(
+                ControlCharacters.Escape(Encoding.UTF8.GetBytes($"    {sign} {text}\n"), keepLayout: true));
+        }
+
+        terminal.Output.Flush();
+    }
+
+    private ReadOnlySpan<byte> Value(KeyValue? item) => item is null ? [] : form.Print(item.Value.Span);
+}
