@@ -56,6 +56,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     private int LongestWrite => _node.View is { } view ? view.MaxKeyBytes + view.MaxValueBytes : _settings.LongestWrite;
 
+    private long MaxPlanBytes => Math.Max(KeyRevert.MaxPlanBytes, 2L * LongestWrite);
+
     /// <summary>Runs an operation, and sends its result or its error.</summary>
     public async Task RunAsync(HttpContext http, string operation)
     {
@@ -129,13 +131,30 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Spaces => CallAsync<JsonElement, IReadOnlyList<SpaceInfo>>(
             http, (client, _, _, end) => client.ListSpacesAsync(end), ended, maxBytes: 1024),
         ConsoleOperation.Watch => WatchAsync(http, ended),
-        ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable =>
+        ConsoleOperation.History => CallAsync<KeyHistory.ListRevisions, KeyHistory.Revisions>(
+            http, (client, list, _, end) => KeyHistory.RevisionsAsync(client, list, end), ended,
+            workBytes: KeyHistory.Memory),
+        ConsoleOperation.Changes => CallAsync<KeyHistory.ListChanges, KeyHistory.Changes>(
+            http, (client, list, _, end) => KeyHistory.ChangesAsync(client, list, end), ended,
+            workBytes: KeyHistory.Memory),
+        ConsoleOperation.Compare => CallAsync<KeyVersions.Compare, KeyVersions.Difference>(
+            http, (client, compare, _, end) => KeyVersions.CompareAsync(client, compare, end), ended,
+            workBytes: (long)KeyVersions.MemoryPerByte * LongestWrite),
+        { } operation when IsEdit(operation) && !IsEditable =>
             throw new BadHttpRequestException(ReadOnly, Status403Forbidden),
         ConsoleOperation.Put => EditAsync<SingleKey.Put, SingleKey.Edited>(
             http, SingleKey.PutAsync, ended, MaxRequestBytes + 2L * LongestWrite),
         ConsoleOperation.Delete => EditAsync<SingleKey.Delete, SingleKey.Edited>(http, SingleKey.DeleteAsync, ended),
+        // The plan, and as much again for the pages that it reads and the transactions that it writes.
+        ConsoleOperation.Revert => CallAsync<KeyRevert.Revert, KeyRevert.Outcome>(
+            http, (client, revert, _, end) => KeyRevert.RunAsync(client, revert, MaxPlanBytes, end, _stopping), ended,
+            workBytes: 2 * MaxPlanBytes),
         _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
     };
+
+    /// <summary>Whether a read-only console refuses an operation.</summary>
+    public static bool IsEdit(ConsoleOperation operation) =>
+        operation is ConsoleOperation.Put or ConsoleOperation.Delete or ConsoleOperation.Revert;
 
     public static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
         .Cast<ConsoleOperation?>().FirstOrDefault(it => JsonNamingPolicy.CamelCase.ConvertName($"{it}") == name);
@@ -169,15 +188,16 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     private Task CallAsync<TRequest, TResult>(
         HttpContext http, Func<RecoverKvClient, TRequest, Principal, CancellationToken, Task<TResult>> call,
-        CancellationToken ended, long maxBytes = MaxRequestBytes) => ServeAsync<TRequest, TResult>(
+        CancellationToken ended, long maxBytes = MaxRequestBytes, long workBytes = 0) => ServeAsync<TRequest, TResult>(
         http, async (request, principal) =>
         {
             await using var client = await ConnectAsync(principal, ended);
             return await call(client, request, principal, ended);
-        }, maxBytes, ended);
+        }, maxBytes, ended, workBytes);
 
     private async Task ServeAsync<TRequest, TResult>(
-        HttpContext http, Func<TRequest, Principal, Task<TResult>> call, long maxBytes, CancellationToken ended)
+        HttpContext http, Func<TRequest, Principal, Task<TResult>> call, long maxBytes, CancellationToken ended,
+        long workBytes = 0)
     {
         var principal = await _logins.PrincipalAsync(http);
         if (!await _calls.WaitAsync(Deadline, ended))
@@ -185,7 +205,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         try
         {
             using var memory = _node.Budget.ForRequest();
-            var bytes = MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
+            var bytes = workBytes + MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
             if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
                 throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);

@@ -19,6 +19,7 @@ internal static class ConsoleJson
         Converters =
         {
             new Int64AsString(), Names<NodeStanding>(), Names<PermissionType>(), Names<SpaceState>(), Names<Tone>(),
+            Names<ChangeAuthor>(), Names<ChangeCause>(), Names<DiffKind>(), Names<RevertAction>(),
         },
     });
 

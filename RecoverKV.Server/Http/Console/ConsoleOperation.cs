@@ -39,4 +39,16 @@ internal enum ConsoleOperation
 
     /// <summary>The key spaces of the pool.</summary>
     Spaces,
+
+    /// <summary>A page of the revisions that changed a key or a prefix.</summary>
+    History,
+
+    /// <summary>A page of the keys that one revision changed.</summary>
+    Changes,
+
+    /// <summary>The difference between two versions of a key.</summary>
+    Compare,
+
+    /// <summary>Previews or commits a revert.</summary>
+    Revert,
 }

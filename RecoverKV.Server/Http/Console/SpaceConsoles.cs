@@ -45,8 +45,7 @@ internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, KeySpa
     {
         if ((_guard.WhyWrongHost(http.Request) ?? ConsoleGuard.WhyOtherSite(http.Request)) is { } why)
             return ConsoleJson.WriteErrorAsync(http, StatusCodes.Status403Forbidden, why);
-        if (operation is ConsoleOperation.Put or ConsoleOperation.Delete
-            && settings.Http.Console != ConsoleAccess.ReadWrite)
+        if (ConsoleApi.IsEdit(operation) && settings.Http.Console != ConsoleAccess.ReadWrite)
             return ConsoleJson.WriteErrorAsync(http, StatusCodes.Status403Forbidden, ConsoleApi.ReadOnly);
 
         // Both have been checked, and the node with the replica does not know this node's host names.

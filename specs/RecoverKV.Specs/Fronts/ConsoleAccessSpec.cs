@@ -39,6 +39,11 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
         [ConsoleOperation.Watch] = (new { }, Unauthorized, Forbidden),
         [ConsoleOperation.Put] = (new { key = "new", value = "", modRevision = 0 }, Unauthorized, Forbidden),
         [ConsoleOperation.Delete] = (new { key = Private, modRevision = 0 }, Unauthorized, Forbidden),
+        [ConsoleOperation.History] = (new { }, Unauthorized, Forbidden),
+        [ConsoleOperation.Changes] = (new { revision = 2 }, Unauthorized, Forbidden),
+        [ConsoleOperation.Compare] = (new { key = Private, from = 1, to = 2 }, Unauthorized, Forbidden),
+        [ConsoleOperation.Revert] =
+            (new { revision = 2, isUndo = true, seen = 2, isPreview = true }, Unauthorized, Forbidden),
     };
 
     private readonly int _port = Ports.Next();
@@ -112,6 +117,26 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
 
         async Task<string[]> KeysAsync(object request) =>
             (await CallAsync("keys", request, token))["entries"].Each("key");
+    }
+
+    [Fact]
+    public async Task A_user_sees_and_takes_back_only_its_part_of_a_revision_and_is_named_for_it()
+    {
+        await AddUserAsync(node.Root, "undoer", KeyRange.Prefix("undone/own/"));
+        foreach (var key in (string[])["undone/own/1", "undone/other"]) await node.Root.PutAsync(key, "");
+        var revision = (await node.Root.DeleteAsync(KeyRange.Prefix("undone/"))).Revision;
+        var token = await LoginAsync("undoer");
+        var undo = new { prefix = "undone/own/", revision, isUndo = true, seen = revision, isPreview = false };
+
+        await CallAsync("history", new { prefix = "undone/" }, token, Forbidden);
+        await CallAsync("revert", undo with { prefix = "undone/" }, token, Forbidden);
+        await CallAsync("revert", undo, token);
+
+        var entries = (await CallAsync("history", new { undo.prefix }, token))["entries"];
+        Assert.Equal(["user", "node", "node"], entries.Each("author"));
+        Assert.Equal("undoer", $"{entries![0]!["user"]}");
+        Assert.Equal(["0", "1", "0"], entries.Each("deleted"));
+        Assert.Null((await node.Root.GetAsync("undone/other")).Version);
     }
 
     [Fact]

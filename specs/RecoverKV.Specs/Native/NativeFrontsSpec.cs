@@ -35,6 +35,10 @@ public sealed class NativeFrontsSpec(BothPrograms both)
         get {"key":"shown"}
         keys {"prefix":"shown"}
         delete {"key":"shown","modRevision":99}
+        history {"key":"shown"}
+        changes {"prefix":"absent","revision":2}
+        compare {"key":"absent","from":1,"to":2}
+        revert {"key":"shown","revision":1,"isUndo":false,"seen":1,"isPreview":true}
         leases {}
         users {}
         roles {}

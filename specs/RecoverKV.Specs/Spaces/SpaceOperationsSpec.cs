@@ -39,9 +39,11 @@ public sealed class SpaceOperationsSpec
         {
             Assert.Contains("basket", await CallAsync(port, "shop", "keys"), StringComparison.Ordinal);
             Assert.Contains("shop", await CallAsync(port, "default", "spaces"), StringComparison.Ordinal);
+            Assert.Contains("basket", await CallAsync(port, "shop", "history"), StringComparison.Ordinal);
             await CallAsync(port, "shop", "session");
             await CallAsync(port, "shop", "keys", HttpStatusCode.Forbidden, origin: "http://other.test");
             await CallAsync(port, "shop", "put", HttpStatusCode.Forbidden);
+            await CallAsync(port, "shop", "revert", HttpStatusCode.Forbidden);
             await CallAsync(port, "absent", "keys", HttpStatusCode.ServiceUnavailable);
             await CallAsync(port, "Not_valid", "keys", HttpStatusCode.NotFound);
         }

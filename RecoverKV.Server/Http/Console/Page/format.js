@@ -11,6 +11,9 @@ export const rate = value => compact.format(value < 10 ? Math.round(10 * value) 
 
 export const clock = time => new Date(time).toLocaleTimeString("en-GB");
 
+/** A local time, such as 2026-03-01 14:05:09. */
+export const dateTime = time => new Date(time).toLocaleString("sv-SE");
+
 export function bytes(value) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
   let [size, unit] = [Number(value), 0];

@@ -4,6 +4,7 @@ import { latestOnly } from "./api.js";
 import { button, byId, escaped, fact, html, setAttributes } from "./dom.js";
 import { deleteKey, editKey } from "./edit.js";
 import { bytes, integer, wholeDuration } from "./format.js";
+import { link } from "./route.js";
 import { fromBase64, renderings } from "./value.js";
 
 const call = latestOnly();
@@ -35,8 +36,8 @@ export async function showKey(key, onChange, revision) {
   const rendered = renderings(item.value);
   show(
     head(key, actions),
-    revision && html("p", { class: "notice" }, "This is an earlier version."),
-    facts(item, rendered.lineEnds),
+    revision && html("p", { class: "notice" }, `This is the version as of revision ${integer(revision)}.`),
+    facts(item, rendered.lineEnds, revision),
     ...valueView(item.value, rendered, earlier));
 }
 
@@ -50,12 +51,13 @@ const message = text => html("p", { class: "empty" }, text);
 
 function head(key, actions) {
   const name = html("h2", { class: "data wrapped", tabindex: -1 }, [...escaped(key, Infinity).childNodes]);
-  return html("div", { class: "panel-head" }, name, actions);
+  const history = html("a", { class: "button", href: link("history", { key }) }, "History");
+  return html("div", { class: "panel-head" }, name, history, actions);
 }
 
-function facts(item, lineEnds) {
+function facts(item, lineEnds, revision) {
   const left = item.isLeaseHidden ? "with keys that you may not read"
-    : item.leaseLeft === null ? "expiring" : `${wholeDuration(item.leaseLeft)} left`;
+    : item.leaseLeft === null ? (revision ? "ended" : "expiring") : `${wholeDuration(item.leaseLeft)} left`;
   // A key with a time to live of its own has a negative lease id.
   const lease = item.lease === "0" ? "none" : `${item.lease.startsWith("-") ? "own TTL" : item.lease}, ${left}`;
   return html("dl", {},

@@ -23,8 +23,10 @@ export function openKeys(parameters) {
     pager.reset();
   }
   byId("keys-watch").href = link("watch", { prefix });
+  byId("keys-history").href = link("history", { prefix });
   showPath();
-  refresh();
+  showKey(selected, () => goTo(link("keys", { prefix, key: selected })), parameters.revision);
+  load();
 }
 
 /** Removes what a previous user saw. */

@@ -72,6 +72,10 @@ function showRanges(ranges) {
   update(byId("keys-ranges"), ranges?.length ? ["You may read", ...ranges.map(rangeLink)] : "You may read no keys.");
   update(byId("watch-ranges"), "You may watch",
     prefixes.map(({ from }) => html("a", { href: link("watch", { prefix: from }) }, escaped(from, 60), "…")));
+  const whole = ranges?.filter(range => range.kind !== "range") ?? [];
+  byId("history-ranges").hidden = whole.length === 0;
+  update(byId("history-ranges"), "You may read", whole.map(({ kind, from }) =>
+    html("a", { href: link("history", { [kind]: from }) }, escaped(from, 60), kind === "prefix" && "…")));
 }
 
 export function rangeLink({ kind, from, to, prefix }) {

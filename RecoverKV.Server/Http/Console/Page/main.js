@@ -4,6 +4,7 @@ import { call, sleep, Unreachable } from "./api.js";
 import { showCluster, showDisconnected } from "./cluster.js";
 import { byId, html, setAttributes, storage, update } from "./dom.js";
 import { clock } from "./format.js";
+import { openHistory, resetHistory } from "./history.js";
 import { openKeys, resetKeys } from "./keys.js";
 import { openLeases, resetLeases } from "./leases.js";
 import { isSessionKnown, needsLogin, setAuthEnabled, startSession } from "./login.js";
@@ -14,6 +15,7 @@ import { openWatch, resetWatch } from "./watch.js";
 
 const views = {
   cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases, users: openUsers, spaces: openSpaces,
+  history: openHistory,
 };
 const tabs = [...document.querySelectorAll(".top nav a")];
 
@@ -36,7 +38,7 @@ function navigate() {
 }
 
 function onUserChange(isFirst) {
-  if (!isFirst) [resetKeys, resetWatch, resetLeases, resetUsers, resetSpaces].forEach(reset => reset());
+  if (!isFirst) [resetKeys, resetWatch, resetLeases, resetUsers, resetSpaces, resetHistory].forEach(reset => reset());
   navigate();
 }
 
@@ -52,7 +54,7 @@ function nextTheme() {
 }
 
 function onKey(event) {
-  const isTyping = event.target.matches("input:not([type=checkbox]), textarea, dialog *");
+  const isTyping = event.target.matches("input:not([type=checkbox]), textarea, select, dialog *");
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const target = [...document.querySelectorAll("[aria-keyshortcuts]")]
     .find(element => element.ariaKeyShortcuts === event.key && element.checkVisibility());

@@ -10,8 +10,9 @@ export function link(view, parameters = {}) {
   return query.size ? `#${view}?${query.toString().replaceAll("%2F", "/")}` : `#${view}`;
 }
 
-/** The link that shows a key among its siblings. */
-export const keyLink = key => link("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key });
+/** The link that shows a key among its siblings, now or as of a revision. */
+export const keyLink = (key, revision) =>
+  link("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key, revision });
 
 const named = location.pathname.match(/\/spaces\/([a-z0-9-]+)\/$/i)?.[1];
 

@@ -83,7 +83,8 @@ function parsesAsJson(text) {
   }
 }
 
-function* textPieces(text) {
+/** Yields a text with its control characters escaped. */
+export function* textPieces(text) {
   for (const [piece] of text.matchAll(/.{1,1024}/gsu)) {
     yield piece.replace(controls, control => (control === "\r" ? "\\r" : `\\u${hexOf(control.charCodeAt(0), 4)}`));
   }

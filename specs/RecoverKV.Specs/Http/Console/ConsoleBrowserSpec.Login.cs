@@ -30,6 +30,13 @@ public sealed partial class ConsoleBrowserSpec
             await page.ClickAsync("#keys-ranges a");
             await Expect(page.Locator("#keys a")).ToHaveTextAsync("own");
 
+            await using (var user = await browser.ConnectAsync(Markup, NodeWithUsers.Password))
+                await user.PutAsync("team/own", "signed");
+            await page.ClickAsync(".top nav a[href^='#history']");
+            await Expect(page.Locator("#history-error")).ToContainTextAsync("may not read");
+            await page.ClickAsync("#history-ranges a");
+            await Expect(page.Locator("#history .stamp .data")).ToHaveTextAsync(Markup);
+
             await page.ClickAsync(".top nav a[href^='#users']");
             await Expect(page.Locator("#users td")).ToHaveTextAsync([Markup, "password or certificate", Markup]);
             await Expect(page.Locator("#roles td")).ToHaveTextAsync([Markup, "read and write team/…"]);

@@ -256,7 +256,7 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
 
         await Expect(page.Locator("body")).ToHaveCSSAsync("background-color", light);
         await Expect(page.Locator("#nodes li")).ToHaveCountAsync(3);
-        foreach (var view in new[] { "cluster", "keys", "watch", "leases", "users" })
+        foreach (var view in new[] { "cluster", "keys", "watch", "leases", "users", "history" })
         {
             await page.ClickAsync($".top a[href='#{view}']");
             await Expect(page.Locator($"#{view}-view")).ToBeVisibleAsync();

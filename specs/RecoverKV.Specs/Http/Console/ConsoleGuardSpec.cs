@@ -9,7 +9,8 @@ namespace RecoverKV.Specs.Http.WebConsole;
 [Collection(nameof(ConsoleNode))]
 public sealed class ConsoleGuardSpec(ConsoleNode node)
 {
-    private static readonly string[] Operations = ["cluster", "keys", "get", "leases", "watch", "put", "delete"];
+    private static readonly string[] Operations =
+        ["cluster", "keys", "get", "leases", "watch", "put", "delete", "history", "changes", "compare", "revert"];
 
     [Theory]
     [InlineData("localhost:8080", true)]

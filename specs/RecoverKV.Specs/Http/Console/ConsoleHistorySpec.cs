@@ -1,0 +1,139 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Http.WebConsole;
+using static System.Net.HttpStatusCode;
+
+namespace RecoverKV.Specs.Http.WebConsole;
+
+/// <summary>The console's history and revert, over HTTP.</summary>
+[Collection(nameof(ConsoleNode))]
+public sealed class ConsoleHistorySpec(ConsoleNode node)
+{
+    [Fact]
+    public async Task Pages_list_every_revision_and_every_key_of_a_delete_once()
+    {
+        const string prefix = "past/";
+        string[] keys = [.. Enumerable.Range(0, KeyHistory.Rows + 1).Select(i => $"{prefix}{i:000}")];
+        foreach (var key in keys) await PutAsync(key, "");
+        var revision = await DeleteAsync(prefix);
+
+        var newer = await node.CallAsync("history", new { prefix });
+        var older = await node.CallAsync("history", new { prefix, before = newer["next"] });
+        var first = await node.CallAsync("changes", new { prefix, revision });
+        var second = await node.CallAsync("changes", new { prefix, revision, from = first["next"] });
+
+        Assert.Equal($"{keys.Length}", newer["entries"].Each("deleted")[0]);
+        Assert.Equal(keys, newer["entries"].Each("firstKey")[1..].Concat(older["entries"].Each("firstKey")).Reverse());
+        Assert.Equal(keys, first["keys"].Each("key").Concat(second["keys"].Each("key")));
+        Assert.Equal(["deleted"], second["keys"].Each("kind"));
+        Assert.Null(older["next"] ?? second["next"]);
+    }
+
+    [Fact]
+    public async Task Text_is_compared_by_lines_within_a_bound_and_binary_data_is_not()
+    {
+        const string key = "compared";
+        var from = await PutAsync(key, "a\nb");
+
+        var text = await CompareAsync(await PutAsync(key, "a\nc"));
+        var wide = await CompareAsync(await PutAsync(key, "x" + string.Concat(Enumerable.Repeat("😀", 100_000))));
+        var tall = await CompareAsync(await PutAsync(key, new string('\n', 100_000)));
+        var binary = await CompareAsync((await node.Client.PutAsync(key, new byte[] { 0xff })).Revision);
+
+        Assert.Equal(["same", "removed", "added"], text["lines"].Each("kind"));
+        Assert.Equal([false, true, true], new[] { text, wide, tall }.Select(it => (bool)it["isCut"]!));
+        Assert.All([wide, tall], it => Assert.InRange(it.ToJsonString().Length, 1000, 128 * 1024));
+        Assert.Null(binary["lines"]);
+        Assert.Equal(1, (int)binary["to"]!["size"]!);
+
+        Task<JsonNode> CompareAsync(long to) => node.CallAsync("compare", new { key, from, to });
+    }
+
+    [Fact]
+    public async Task A_preview_writes_nothing_and_its_revert_spares_leased_and_changed_keys()
+    {
+        await PutAsync("undo/a", "old");
+        await PutAsync("undo/b", "old");
+        await using var lease = await node.Client.GrantLeaseAsync(TimeSpan.FromMinutes(5));
+        await node.Client.Transaction().Then(new TransactionOperation.Put("undo/c", default, lease.Id)).CommitAsync();
+        var undo = Undo("undo/", await DeleteAsync("undo/"));
+
+        var preview = await node.CallAsync("revert", undo with { IsPreview = true });
+        Assert.Equal(["skipLeased", "restore", "restore"], preview["keys"].Each("action"));
+        Assert.Null((await node.Client.GetAsync("undo/a")).Version);
+        await PutAsync("undo/b", "new");
+        var done = await node.CallAsync("revert", undo);
+
+        Assert.Equal(["undo/b", "undo/c"], done["keys"].Each("key"));
+        Assert.Equal("old", (await node.Client.GetAsync("undo/a")).Text);
+        Assert.Equal("new", (await node.Client.GetAsync("undo/b")).Text);
+        Assert.Null((await node.Client.GetAsync("undo/c")).Version);
+    }
+
+    [Fact]
+    public async Task A_restore_does_not_undo_a_delete_that_came_after_what_was_seen()
+    {
+        var (old, seen) = (await PutAsync("seen", "1"), await PutAsync("seen", "2"));
+        await DeleteAsync("seen");
+
+        var done = await node.CallAsync("revert", new KeyRevert.Revert(old, false, seen, false, Key: "seen"));
+
+        Assert.Equal(["skipChanged"], done["keys"].Each("action"));
+        Assert.Null((await node.Client.GetAsync("seen")).Version);
+    }
+
+    [Fact]
+    public async Task A_revert_beyond_the_memory_for_a_plan_is_left_to_the_command_line()
+    {
+        var value = new string('x', KeyRevert.MaxPlanBytes / 8);
+        for (var i = 0; i < 9; i++) await PutAsync($"bulk/{i}", value);
+        var revision = await DeleteAsync("bulk/");
+
+        var refusal = await node.CallAsync("revert", Undo("bulk/", revision), BadRequest);
+        await node.CallAsync("revert", Undo("bulk/8", revision));
+
+        Assert.Contains("recoverkv revert", $"{refusal["error"]}");
+        Assert.Null((await node.Client.GetAsync("bulk/0")).Version);
+        Assert.Equal(value, (await node.Client.GetAsync("bulk/8")).Text);
+    }
+
+    [Fact]
+    public async Task A_read_only_console_shows_the_history_and_refuses_a_revert()
+    {
+        var revision = await PutAsync("unreverted", "");
+
+        using var history = await node.ReadOnly.PostAsJsonAsync("console/api/history", new { key = "unreverted" });
+        using var revert = await node.ReadOnly.PostAsJsonAsync("console/api/revert", Undo("unreverted", revision));
+
+        Assert.Equal((OK, Forbidden), (history.StatusCode, revert.StatusCode));
+    }
+
+    [Fact]
+    public async Task Compacted_future_and_invalid_revisions_are_refused()
+    {
+        const string key = "aged";
+        var (old, oldest) = (await PutAsync(key, "1"), await PutAsync(key, "2"));
+        await node.Client.CompactAsync(oldest);
+
+        var history = await node.CallAsync("history", new { key });
+
+        Assert.Equal($"{oldest}", $"{history["oldestRevision"]}");
+        Assert.Empty(history["entries"]!.AsArray());
+        foreach (var (revision, status) in new[] { (old, Gone), (oldest + 1000, Gone), (-1, BadRequest) })
+        {
+            await node.CallAsync("changes", new { revision }, status);
+            await node.CallAsync("compare", new { key, from = revision, to = oldest }, status);
+            await node.CallAsync("revert", Undo(key, revision), status);
+        }
+    }
+
+    private static KeyRevert.Revert Undo(string prefix, long revision) =>
+        new(revision, IsUndo: true, Seen: revision, IsPreview: false, prefix);
+
+    private async Task<long> PutAsync(string key, string value) => (await node.Client.PutAsync(key, value)).Revision;
+
+    private async Task<long> DeleteAsync(string prefix) =>
+        (await node.Client.DeleteAsync(KeyRange.Prefix(prefix))).Revision;
+}
