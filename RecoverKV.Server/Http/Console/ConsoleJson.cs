@@ -42,13 +42,13 @@ internal static class ConsoleJson
     public static Task WriteErrorAsync(HttpContext http, int status, string message, bool isRefused = false)
     {
         if (!http.Response.HasStarted) http.Response.StatusCode = status;
-        return WriteLineAsync(http, new Failure(FailureText.OneLine(message), isRefused), http.RequestAborted);
+        return WriteLineAsync(http, new Failure(FailureText.OneLine(message), isRefused, status), http.RequestAborted);
     }
 
     private static JsonStringEnumConverter<T> Names<T>()
         where T : struct, Enum => new(JsonNamingPolicy.CamelCase);
 
-    public sealed record Failure(string Error, bool IsRefused);
+    public sealed record Failure(string Error, bool IsRefused, int Status);
 
     private sealed class Int64AsString : JsonConverter<long>
     {

@@ -42,12 +42,12 @@ async function post(operation, request, signal) {
   }).catch(unreachable);
   if (response.ok) return response;
   const failure = await response.json().catch(unreachable);
-  throw response.status === 503 ? new Unavailable(failure.error) : errorOf(failure);
+  throw errorOf({ ...failure, status: response.status });
 }
 
-function errorOf({ error, isRefused }) {
+function errorOf({ error, isRefused, status }) {
   if (isRefused) refusals.dispatchEvent(new Event("refused"));
-  return new Error(error);
+  return status === 503 ? new Unavailable(error) : new Error(error);
 }
 
 export async function call(operation, request, timeout = 30_000) {

@@ -27,6 +27,7 @@ const setStatus = (state, tone, ...text) => update(byId("watch-status"), badge(s
 async function watch(prefix, signal) {
   let after;
   while (!signal.aborted) {
+    let reason;
     try {
       for await (const batch of stream("watch", { prefix, after }, signal)) {
         after = batch.revision;
@@ -38,9 +39,10 @@ async function watch(prefix, signal) {
         update(byId("watch-error"), error.message);
         return stop();
       }
+      reason = error.message;
     }
     if (signal.aborted) return;
-    setStatus("WAITING", "warning", "Reconnecting…");
+    setStatus("WAITING", "warning", "Reconnecting… ", reason);
     await sleep(1000);
   }
 }

@@ -99,6 +99,24 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
     }
 
     [ProgramFact(Program, Remedy)]
+    public async Task A_watch_resumes_after_its_node_has_lost_the_cluster()
+    {
+        var revision = (await Client.PutAsync("cut/before", "")).Revision;
+        await Client.PutAsync("cut/after", "");
+        var page = await browser.OpenAsync("#watch?prefix=cut/");
+        var lines = $$"""
+            {"revision":"{{revision}}","skipped":"0","changes":[]}
+            {"error":"The watch ended.","isRefused":false,"status":503}
+
+            """;
+        await page.RouteAsync("**/api/watch", route => route.FulfillAsync(new() { Body = lines }), new() { Times = 1 });
+
+        await page.ClickAsync("#watch-form .primary");
+
+        await Expect(page.Locator("#changes a")).ToHaveTextAsync("cut/after");
+    }
+
+    [ProgramFact(Program, Remedy)]
     public async Task Keys_are_browsed_and_edited_with_the_keyboard_alone()
     {
         await Task.WhenAll(Enumerable.Range(0, 102).Select(i => Client.PutAsync($"typed/{i:000}", $"value {i}")));
