@@ -137,10 +137,10 @@ internal sealed class RevertCommand
         if (result.LastRevision > 0)
         {
             var (what, target) = result.FirstRevision == result.LastRevision
-                ? ("this back", $"--revision {result.LastRevision}")
-                : ("back this and all later changes of the range", $"--to-revision {result.FirstRevision - 1}");
+                ? ("this run", $"--revision {result.LastRevision}")
+                : ("this run and all later changes of the range", $"--to-revision {result.FirstRevision - 1}");
             var line = RevertLine.Of(_context, parsed, _keys.Key.KeyOf(parsed), _keys.IsPrefix(parsed), target);
-            Terminal.Error.WriteLine($"to take {what}: {line}");
+            Terminal.Error.WriteLine($"to take back {what}: {line}");
         }
 
         return CodeOf(parsed, result.Counts);

@@ -84,7 +84,7 @@ public sealed class HistoryCommandsSpec
             cluster, "shell", "revert a/1 --revision 7 --space b\nrevert a/2 --revision 6\nhistory a/2 --limit 1\n");
 
         Assert.Equal("restored 1, deleted 0, skipped 0|8 created a/2", Shorten(run.Output));
-        Assert.Contains("to take this back: revert a/2 --revision 8\n", run.Error);
+        Assert.Contains("to take back this run: revert a/2 --revision 8\n", run.Error);
     }
 
     [Theory]
