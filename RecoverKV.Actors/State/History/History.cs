@@ -56,9 +56,12 @@ internal sealed class History
         public int Segment, Offset;
     }
 
-    private sealed class Segment(Memory<byte> bytes)
+    private sealed class Segment(Memory<byte> bytes, long start)
     {
         public Memory<byte> Bytes => bytes;
+
+        /// <summary>The bytes used in all earlier segments, including those that are freed.</summary>
+        public long Start => start;
         public int Used { get; set; }
     }
 
@@ -81,6 +84,9 @@ internal sealed class History
 
     /// <summary>The approximate size of the changes from <see cref="First"/> on.</summary>
     public long KeptBytes => First > Last ? 0 : BytesFrom(First);
+
+    // Only the last segment grows.
+    private long End => _segments is [.., var last] ? last.Start + last.Used : 0;
 
     public long RevisionOf(long number)
     {
@@ -200,9 +206,7 @@ internal sealed class History
     private long BytesFrom(long number)
     {
         var entry = At(number);
-        long bytes = (Last + 1 - number) * EntryBytes - entry.Offset;
-        for (var i = entry.Segment - _firstSegment; i < _segments.Count; i++) bytes += _segments[i].Used;
-        return bytes;
+        return (Last + 1 - number) * EntryBytes + End - _segments[entry.Segment - _firstSegment].Start - entry.Offset;
     }
 
     /// <summary>Compacts the changes below this revision. <see cref="Sweep"/> frees their memory later.</summary>
@@ -297,7 +301,7 @@ internal sealed class History
         if (row.First != Last + 1)
             throw new FormatException($"the key history has change {row.First} directly after change {Last}");
         // The segment is marked as full, so that nothing is appended to it.
-        _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
+        _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes), End) { Used = row.Bytes.Length });
         var entry = new Entry { Segment = _firstSegment + _segments.Count - 1 };
         Span<ChangeExtent> some = stackalloc ChangeExtent[KeyValueState.PrefetchBatch];
         Span<int> hashes = stackalloc int[some.Length];
@@ -346,8 +350,8 @@ internal sealed class History
         if (_segments.Count == 0 || _segments[^1] is var last && last.Bytes.Length - last.Used < length)
         {
             // A large change has a segment of its own, and the next small one continues in the array before it.
-            if (length > SegmentSize / 16) _segments.Add(new Segment(GC.AllocateUninitializedArray<byte>(length)));
-            else _segments.Add(_small = new Segment(BytesForSmall(length)));
+            if (length > SegmentSize / 16) _segments.Add(new Segment(GC.AllocateUninitializedArray<byte>(length), End));
+            else _segments.Add(_small = new Segment(BytesForSmall(length), End));
         }
 
         var to = _segments[^1];

@@ -89,6 +89,21 @@ public sealed class HistoryRetentionSpec : CheckpointFileFixture
         Assert.False(_state.DeleteRoom.Keeps(1, 6, 100));
     }
 
+    [Fact]
+    public void The_size_of_small_and_large_changes_stays_exact_through_a_sweep_and_a_restart()
+    {
+        for (var i = 0; i < 20; i++)
+            Apply(Write(1, _state.Applied.Value, Put("k", new string('v', i % 2 * 20_000))));
+        Assert.Equal(_state.History.Bytes, _state.History.KeptBytes);
+        _state.Compact(10);
+        _state.Sweep();
+        Assert.Equal(_state.History.Bytes, _state.History.KeptBytes);
+        Save();
+        _state = Load().State;
+        PutKeys("a/", 100);
+        Assert.Equal(_state.History.Bytes, _state.History.KeptBytes);
+    }
+
     private AutoCompaction Lead(KeyValueState state)
     {
         var compaction = new AutoCompaction(state, new OwnRequests(), TimeSpan.FromDays(7), Limit);
