@@ -20,6 +20,9 @@ internal sealed class NodeHeap(string node, MemoryBudget budget, long heap)
     private readonly Lock _gate = new();
     private long _total, _data, _history;
 
+    // To what the key histories must shrink, once, so that a stopped replica fits.
+    private long? _historyToResume;
+
     /// <summary>The claim of a replica that opens its files.</summary>
     /// <param name="evicted">Is called if it must stop for the vital one. It must not block.</param>
     public Claim Open(Action? evicted = null) => Add(new Claim(this) { Evicted = evicted });
@@ -27,11 +30,14 @@ internal sealed class NodeHeap(string node, MemoryBudget budget, long heap)
     /// <summary>The claim of the replica without which the node cannot run. The others give way to it.</summary>
     public Claim OpenVital() => Add(new Claim(this) { IsVital = true });
 
-    /// <summary>Reserves the memory for a replica that was stopped; null if it does not fit.</summary>
+    /// <summary>Reserves the memory for a replica that was stopped; null if it does not fit. The key histories of the
+    /// others then shrink, if that is enough.</summary>
     public Claim? TryResume(long needed, Action? evicted = null)
     {
         lock (_gate)
         {
+            var left = _rules.Ceiling - (_total - _history) - ActorSystemBytes - MemoryRules.WithMargin(needed);
+            if (left >= _claims.Sum(claim => Math.Min(claim.Use.Compactable, MinHistory))) _historyToResume = left;
             return _rules.MayResume(needed, _total + ActorSystemBytes)
                 ? Add(new Claim(this) { Evicted = evicted, IsOpened = true, Reserved = MemoryRules.WithMargin(needed) })
                 : null;
@@ -95,6 +101,8 @@ internal sealed class NodeHeap(string node, MemoryBudget budget, long heap)
     private bool HasExcessHistory(long bytes)
     {
         var limit = Math.Min(budget.AllHistory + Math.Max(0, budget.Quota - _data), _rules.Ceiling - _data);
+        if (_history <= _historyToResume) _historyToResume = null;
+        limit = Math.Min(limit, _historyToResume ?? limit);
         return _history > limit && bytes > Math.Max(MinHistory, limit / _claims.Count);
     }
 

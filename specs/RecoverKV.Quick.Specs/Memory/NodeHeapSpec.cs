@@ -67,6 +67,23 @@ public sealed class NodeHeapSpec
                 large.Hold(InSync(1, 45))));
     }
 
+    [Fact]
+    public void A_kept_delete_gives_way_to_a_stopped_replica_if_that_is_enough()
+    {
+        var emptied = _heap.Open();
+        Assert.False(emptied.Hold(InSync(1, 140)));
+        Assert.Null(_heap.TryResume(300 * MiB));
+        Assert.False(emptied.Hold(InSync(1, 140)));
+
+        Assert.Null(_heap.TryResume(120 * MiB));
+        Assert.True(emptied.Hold(InSync(1, 140)));
+        Assert.False(emptied.Hold(InSync(1, 70)));
+
+        Assert.IsType<NodeHeap.Claim>(_heap.TryResume(120 * MiB)).Dispose();
+        Assert.False(emptied.Hold(InSync(1, 70)));
+        Assert.False(emptied.Hold(InSync(1, 140)));
+    }
+
     private static MemoryUse InSync(int data, int history = 0) =>
         new(data * MiB, history * MiB) { Compactable = history * MiB, IsInSync = true };
 }
