@@ -80,13 +80,13 @@ internal sealed class RevertPlanner(
         var old = target.IsUndo ? source.ChangesAsync(range, _revision, cancellation)
             : source.RecordsAsync(range, _revision, cancellation).Select(item => new PastChange(item.Key, item, null));
         var rows = WithPresentAsync(old, past => past.Key, kept, target.IsUndo ? null : key => new(key, null, null));
-        await foreach (var (past, now, isWritten) in rows.ConfigureAwait(false))
+        await foreach (var (past, now, change) in rows.ConfigureAwait(false))
         {
             var differs = target.IsUndo
                 ? past.IsSuperseded || past.After?.ModRevision != now?.ModRevision
                     || !RevertCase.AreAlike(past.After, now)
                 : now?.ModRevision > kept;
-            yield return new RevertCase(past.Key, past.Before, now, isWritten || differs);
+            yield return new RevertCase(past.Key, past.Before, now, change is not null || differs);
         }
     }
 
@@ -96,9 +96,20 @@ internal sealed class RevertPlanner(
         {
             using var reader = new BinaryReader(File.OpenRead(path));
             (_revision, var planned, var steps) = SavedPlan.Read(reader);
-            var rows = WithPresentAsync(steps.ToAsyncEnumerable(), step => step.Key, planned, null);
-            await foreach (var (step, now, isWritten) in rows.ConfigureAwait(false))
-                if ((step.IsWrite ? RevertCase.Of(step, now, isWritten).Plan() : step) is { } rest) spool.Add(rest);
+            var items = steps.Select(step => (step.Key, Step: (RevertStep?)step)).ToAsyncEnumerable();
+            var rows = WithPresentAsync(items, item => item.Key, planned, target.IsUndo ? null : key => (key, null));
+            await foreach (var (item, now, change) in rows.ConfigureAwait(false))
+            {
+                var rest = item.Step switch
+                {
+                    { IsWrite: true } step => RevertCase.Of(step, now, change is not null).Plan(),
+                    // The key needed no step then. Unless it is listed, the whole range would seem to be reverted.
+                    null when change is not null || now?.ModRevision > planned =>
+                        new RevertCase(item.Key, change?.Before, now, HasChanged: true).Plan(),
+                    _ => item.Step,
+                };
+                if (rest is { } needed) spool.Add(needed);
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -107,13 +118,15 @@ internal sealed class RevertPlanner(
         }
     }
 
-    // Adds to each item the present version of its key, and whether the key was written after a revision.
-    private IAsyncEnumerable<(T Item, KeyValue? Now, bool IsWritten)> WithPresentAsync<T>(
+    // Adds to each item the present version of its key, and its change after a revision.
+    private IAsyncEnumerable<(T Item, KeyValue? Now, KeyChange? Change)> WithPresentAsync<T>(
         IAsyncEnumerable<T> items, Func<T, Key> keyOf, long after, Func<Key, T>? unpaired)
     {
         return items.PairAsync(keyOf, PresentAsync(), now => now.Key, unpaired)
-            .PairAsync(pair => keyOf(pair.Item), WrittenAsync(), change => change.Key)
-            .Select(pair => (pair.Item.Item, pair.Item.Other, pair.Other is not null));
+            .PairAsync(
+                pair => keyOf(pair.Item), WrittenAsync(), change => change.Key,
+                unpaired is null ? null : key => (unpaired(key), null))
+            .Select(pair => (pair.Item.Item, pair.Item.Other, pair.Other));
 
         // An archive may need so long for its first item that a revision chosen before it would be compacted.
         async IAsyncEnumerable<KeyValue> PresentAsync()

@@ -90,7 +90,7 @@ internal sealed class RevertCommand
                 return ExitCode.Negative;
             }
 
-            var text = new RevertText(Terminal, parsed, _keys.Key.FormOf(parsed), plan);
+            var text = new RevertText(Terminal, parsed, _keys.Key.FormOf(parsed), plan, target.Time is not null);
             if (!text.Announce(client.Space, cluster, source, target.IsUndo, _keys.Url(parsed)))
                 return CodeOf(parsed, plan.Counts);
             if (source != cluster && !parsed.GetValue(_yes))
@@ -124,11 +124,9 @@ internal sealed class RevertCommand
         }
         catch (Exception e) when (!plan.IsAtomic && e is RecoverKvException or CommandFailedException)
         {
-            // A time such as 10m means another revision by now.
-            var again = parsed.GetValue(_toTime) is null ? "" : $" with --to-revision {plan.Revision} for --to-time";
             Terminal.Error.WriteLine(
-                $"{Failures.Prefix}{Failures.Describe(e).TrimEnd('.')}; {Done()} of {total} keys are done, and the "
-                + $"same command{again} completes the revert"
+                $"{Failures.Prefix}{Failures.Describe(e).TrimEnd('.')}; {Done()} of {total} keys are done, and "
+                + $"{text.Again} completes the revert"
                 + (plan.SavedPath is { } path ? $"; until then, {path} holds the old values" : ""));
             return Failures.CodeOf(e);
         }

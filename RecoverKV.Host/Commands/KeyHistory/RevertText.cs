@@ -6,9 +6,12 @@ using RecoverKV.Host.Commands.Changes;
 namespace RecoverKV.Host.Commands.KeyHistory;
 
 /// <summary>Prints the plan and the result of a revert.</summary>
-internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm form, RevertPlan plan)
+internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm form, RevertPlan plan, bool hasTime)
 {
     private const int PreviewedWrites = 20;
+
+    /// <summary>What completes an interrupted run. A time such as 10m means another revision by then.</summary>
+    public string Again => $"the same command{(hasTime ? $" with --to-revision {plan.Revision} for --to-time" : "")}";
 
     private IEnumerable<RevertStep> Skipped =>
         plan.Counts is { Changed: 0, Leased: 0 } ? [] : plan.Steps.Where(step => !step.IsWrite);
@@ -49,7 +52,9 @@ internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm
         var writes = plan.Counts.Restored + plan.Counts.Deleted;
         yield return ("writes", writes == 0 ? "nothing"
             : plan.IsAtomic ? "one atomic transaction"
-            : "several transactions, so it is not atomic; the same command completes an interrupted run");
+            : $"several transactions, so it is not atomic; {Again} completes an interrupted run");
+        if (plan.IsResumed)
+            yield return ("keeps", "all writes since the interrupted run began; the run after this one plans anew");
         if (!ChangeSummary.IsDryRun(parsed)) yield break;
         foreach (var step in plan.Steps.Where(step => step.IsWrite).Take(PreviewedWrites))
             yield return (step.Action == RevertAction.Delete ? "deletes" : "puts", HistoryText.Show(step.Key, form));

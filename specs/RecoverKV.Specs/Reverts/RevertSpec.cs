@@ -2,6 +2,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Reverts;
 using RecoverKV.Server.Testing;
+using RecoverKV.Specs.Host;
 using static RecoverKV.Client.RevertTarget;
 using static RecoverKV.Specs.Fronts.NodeWithUsers;
 
@@ -153,6 +154,37 @@ public sealed class RevertSpec : IAsyncLifetime
         Assert.Equal(3000, (await Client.RangeAsync(All)).Items.Count);
         Assert.Empty(Directory.GetFiles(folder.File("plans")));
         await Assert.ThrowsAsync<CompactedException>(() => Client.RevertAsync(All, target));
+    }
+
+    [Fact]
+    public async Task A_resumed_run_lists_the_later_changes_of_keys_outside_its_plan()
+    {
+        using var folder = new TemporaryFolder();
+        var target = ToRevision(await WriteAsync("a=1 b=1 c=1 z=1")) with { ResumeDirectory = folder.File("plans") };
+        await FillAsync("k", 1025, 1);
+        using var first = await Client.PlanRevertAsync(All, target);
+        BeforeWrite(first, 1, () => throw new NotDoneException("interrupted"));
+        await Assert.ThrowsAsync<NotDoneException>(() => first.CommitAsync());
+        await WriteAsync("a=2 b=1 brief=2 new=2 z");
+        await WriteAsync("brief");
+
+        var resumed = await Client.RevertAsync(All, target);
+
+        Assert.Equal(["a", "new", "z"], resumed.Skipped.Select(step => $"{step.Key}"));
+        Assert.Equal("a=2 b=1 c=1 new=2", await KeysAsync());
+        await Client.RevertAsync(All, target);
+        Assert.Equal("a=1 b=1 c=1 z=1", await KeysAsync());
+    }
+
+    [Fact]
+    public async Task The_summary_for_an_age_names_the_revision_that_completes_the_run()
+    {
+        await FillAsync("k", 1025, 1);
+
+        var run = await CommandRun.OfAsync(
+            $"revert k --prefix --to-time 1h --dry-run -c {_cluster.Endpoints}".Split(' '));
+
+        Assert.Contains("the same command with --to-revision 1 for --to-time completes", run.Output);
     }
 
     [Fact]
