@@ -39,7 +39,7 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         free += Catalogue.Erased.Sum(space => room.FilesOf(space.Id));
         var shortfalls = Eviction.Goals(room.Needed, room.Reserve, room.Loaded).Select(goal => goal - free);
         var evicted = world.EvictsEarly ? Eviction.AtRisk(Dispensable(), SizeOf, room.Needed + margin - free)
-            : node.Catalogue.IsUndoing(id => machine.Replicas.GetValueOrDefault(id)?.IsRunning == true) ? []
+            : node.Catalogue.IsUndoing(Runs, space => machine.Replicas.ContainsKey(space.Id)) ? []
             : Eviction.Choose([.. Dispensable()], SizeOf, shortfalls);
         if (evicted.Count > 0) world.Room.Evicting(machine, evicted, bytes);
         foreach (var space in evicted) Delete(space.Id, isShort: true);
@@ -56,6 +56,8 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
             return new NodeResponse(e.Message, e.Reason);
         }
     }
+
+    private bool Runs(Guid space) => machine.Replicas.GetValueOrDefault(space)?.IsRunning == true;
 
     private long SizeOf(SpaceRecord space) => machine.Replicas[space.Id].DiskBytes;
 

@@ -123,6 +123,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
                 Cluster = first.Cluster,
                 Figures = first.Figures,
                 ReplacedFigures = null,
+                ExpectedBytes = null,
                 Warnings = warnings,
             };
         }

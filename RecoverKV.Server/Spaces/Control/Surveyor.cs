@@ -20,6 +20,9 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     // When a vacated spare counts as gone. A later node of that name takes replicas.
     private static readonly TimeSpan SwitchedOff = TimeSpan.FromSeconds(30);
 
+    // A controller that was paused or had no quorum does not know whether a node was down meanwhile.
+    private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(10);
+
     // For how long a restored cluster waits for its spares before it adopts spaces, which gives them new cluster ids.
     private static readonly TimeSpan SpareTime = TimeSpan.FromSeconds(20);
 
@@ -32,7 +35,8 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
         public long Version { get; set; }
         public Task<NodeResponse>? Call { get; set; }
         public NodeResponse Last { get; set; } = new();
-        public long? DownAt { get; set; }
+        public long? MissedAt { get; set; }
+        public TimeSpan DownFor { get; set; }
     }
 
     /// <summary>Whether this cluster seems to be restored in the place of a former one, but has no proof yet.</summary>
@@ -117,23 +121,25 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
             Member.Parse($"{node.Name}@{node.Record.Address}")!,
             new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts),
             Timeout, stop);
-        await ((Task)(peer.DownAt is null ? call : call.WaitAsync(Brief, host.Time, stop)))
+        await ((Task)(peer.MissedAt is null ? call : call.WaitAsync(Brief, host.Time, stop)))
             .ConfigureAwait(IPoolNode.Quietly);
         if (call.IsCompleted) (peer.Last, peer.Call) = (await call, null);
         if (peer.Last.Report is not { Orphans: [_, ..] }) announced.TryRemove(node.Name, out _);
         if (peer.Last.Report is not { } report)
         {
-            var downFor = host.Time.GetElapsedTime(peer.DownAt ??= host.Time.GetTimestamp());
+            var now = host.Time.GetTimestamp();
+            var gap = host.Time.GetElapsedTime(peer.MissedAt ?? now, now);
+            (peer.MissedAt, peer.DownFor) = (now, peer.DownFor + (gap < MaxGap ? gap : MaxGap));
             // It may return with an empty disk.
             peer.Version = 0;
             // An address from gossip counts only once the node has responded there.
             var known = catalogue.Nodes.GetValueOrDefault(node.Name, node.Record) with { Role = node.Record.Role };
-            var hasLeft = known.Role != NodeRole.Member && downFor >= SwitchedOff;
+            var hasLeft = known.Role != NodeRole.Member && peer.DownFor >= SwitchedOff;
             known = known with { IsVacated = node.Record.IsVacated && !hasLeft };
-            return node with { Record = known, Problem = peer.Last.Failure, DownFor = downFor };
+            return node with { Record = known, Problem = peer.Last.Failure, DownFor = peer.DownFor };
         }
 
-        peer.DownAt = null;
+        (peer.MissedAt, peer.DownFor) = (null, TimeSpan.Zero);
         peer.Version = report.Version;
         await host.Catalogue.MergeAsync(peer.Last.Delta, cluster);
         return new SurveyedNode(

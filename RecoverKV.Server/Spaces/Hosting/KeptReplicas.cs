@@ -61,7 +61,7 @@ internal sealed class KeptReplicas(
         {
             if (!Expire()) return;
             var (stopped, local) = (Stopped(), catalogue());
-            if (!isStuck && local.IsUndoing(runs)) return;
+            if (!isStuck && local.IsUndoing(runs, space => SpaceFiles.Exist(local.DirectoryOf(space)))) return;
             // These files are about to go, such as the source of an undo, or the copy of a failed one.
             var erased = isStuck ? 0 : (_erased ??= Erased(local)).Sum(SpaceFiles.SizeOf);
             foreach (var entry in Eviction.Choose(stopped, e => e.Bytes ?? 0, shortfalls().Select(n => n - erased)))

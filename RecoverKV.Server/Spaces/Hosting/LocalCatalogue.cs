@@ -64,11 +64,14 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
 
     /// <summary>Whether an undo may be using this node's disk, so that no kept data gives way. The copy of a failed
     /// undo counts until it has stopped.</summary>
-    public bool IsUndoing(Func<Guid, bool> runs)
+    /// <param name="runs">Whether the replica of a space runs here.</param>
+    /// <param name="holds">Whether its files are here. An undo also reads those that a move has left behind.</param>
+    public bool IsUndoing(Func<Guid, bool> runs, Func<SpaceRecord, bool> holds)
     {
         var (catalogue, self) = (Current, settings.Self.Node.Name);
         return catalogue.Unfinished.Exists(space => space.Source != Guid.Empty && (space.Nodes.Contains(self)
-                || catalogue.ById.GetValueOrDefault(space.Source)?.Kept?.Space.Hosts.Contains(self) != false))
+                || catalogue.ById.GetValueOrDefault(space.Source)?.Kept?.Space is not { } source
+                || source.Hosts.Contains(self) || holds(source)))
             || catalogue.Erased.Exists(space => space.Replaces != Guid.Empty && runs(space.Id));
     }
 

@@ -118,7 +118,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         command.SpaceId == Guid.Empty ? throw Invalid("a new space needs an id")
         : survey.Catalogue.ById.ContainsKey(command.SpaceId)
             ? throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created")
-        : new SpaceRecord(command.SpaceId, Name, phase, quota, []) { ChangedBy = command.Token };
+        : new SpaceRecord(command.SpaceId, Name, phase, quota, [])
+        {
+            ChangedBy = command.Token,
+            ExpectedBytes = command.FileBytes > 0 ? command.FileBytes : null,
+        };
 
     /// <summary>Checks that a live space stops when another one takes its name.</summary>
     public void RequireStoppable(SpaceRecord old)

@@ -12,6 +12,7 @@ internal sealed class DiskForecast(PoolSurvey survey)
 
     private readonly Dictionary<string, long> _added = [];
     private readonly List<NamedStore> _retired = [];
+    private readonly HashSet<Guid> _ending = [];
     private NamedStore? _stopped;
     private Guid _erased;
 
@@ -52,6 +53,7 @@ internal sealed class DiskForecast(PoolSurvey survey)
     /// <summary>The command takes a store out of service.</summary>
     public void Retire(NamedStore store, bool erases)
     {
+        _ending.Add(store.Space.Id);
         if (store.IsLive) _stopped = store;
         if (erases) _erased = store.Space.Id;
         if (erases || store.IsKept || survey.KeptUntil is null) return;
@@ -59,14 +61,12 @@ internal sealed class DiskForecast(PoolSurvey survey)
         foreach (var node in NodesOf(store)) Add(node, 0);
     }
 
-    /// <summary>By how much a node would be short, with the replicas that it has yet to receive.</summary>
+    /// <summary>By how much a node would be short, with the replicas that it has yet to receive or to resume.</summary>
     public long MissingOn(string node)
     {
         if (survey.Nodes.GetValueOrDefault(node)?.Report?.Free is not { } free) return 0;
         var released = _stopped is null ? null : survey.ReportsOf(_stopped.Space).GetValueOrDefault(node);
-        var incoming = survey.Catalogue.Spaces.Values
-            .Where(space => space.Id != _stopped?.Space.Id && space.Hosts.Contains(node))
-            .Where(space => !survey.HasData(space, node)).Sum(space => ForReplica(FiguresOf(space)?.MaxFileBytes ?? 0));
+        var incoming = survey.Catalogue.Spaces.Values.Sum(one => Math.Max(ToReceive(one, node), ToResume(one, node)));
         return _added.GetValueOrDefault(node) + incoming - (released?.ClaimedBytes ?? 0) - free.Surplus;
     }
 
@@ -76,8 +76,18 @@ internal sealed class DiskForecast(PoolSurvey survey)
         $"disk space is short on {string.Join(", ", store.Nodes)}, where the data of {store.Name}/{store.Id} may be "
         + "erased early, and is then lost for an undo";
 
-    private StoreFigures? FiguresOf(SpaceRecord space) =>
-        survey.BestReportOf(space).Figures ?? survey.Catalogue.ById.GetValueOrDefault(space.Source)?.Figures;
+    private long ToReceive(SpaceRecord space, string node) =>
+        _ending.Contains(space.Id) || !space.Hosts.Contains(node) || survey.HasData(space, node)
+            ? 0
+            : ForReplica(survey.BestReportOf(space).Figures?.MaxFileBytes ?? space.ExpectedBytes ?? 0);
+
+    // A space that is being replaced claims nothing, but runs again if its replacement fails.
+    private long ToResume(SpaceRecord space, string node) =>
+        space.ReplacedFigures is { } figures && !_ending.Contains(space.Replaces)
+        && survey.Catalogue.ById.GetValueOrDefault(space.Replaces) is { } old && old.Hosts.Contains(node)
+        && !survey.HasData(old, node)
+            ? ForReplica(figures.MaxFileBytes) - Math.Min(figures.MaxFileBytes, survey.DiskBytesOf(old, node) ?? 0)
+            : 0;
 
     private IEnumerable<(StoreInfo Info, long Bytes)> KeptOn(string node) =>
         survey.Kept.Where(kept => kept.Space.Id != _erased).OrderBy(kept => kept.Kept!.Since).Select(kept => kept.Store)

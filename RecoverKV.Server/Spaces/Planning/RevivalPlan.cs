@@ -24,7 +24,8 @@ internal sealed record RevivalPlan(SpaceRecord Space, DiskForecast Disk)
         var (old, used) = (revival.Source.Space, found.Data?.UsedBytes ?? 0);
         var count = old.Target.Length > 0 ? old.Target.Length : found.Members;
         var quota = old.Quota > 0 ? old.Quota : Math.Max(CatalogueEditor.MinQuota, 2 * used);
-        var (space, placement) = ((revival.Space with { Quota = quota }).Using(used), new Placement(survey));
+        var space = (revival.Space with { Quota = quota, ExpectedBytes = found.Data?.MaxFileBytes }).Using(used);
+        var placement = new Placement(survey);
         if (revival.Displaced?.Space is { } live && survey.Catalogue.IsCurrent(live)) placement.Release(live);
         var holders = found.Holders
             .Where((node, rank) => rank == 0 || survey.Nodes.GetValueOrDefault(node)?.IsCandidate == true);

@@ -65,6 +65,9 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>Until it opens, the last figures of the space that it <see cref="Replaces"/>.</summary>
     public StoreFigures? ReplacedFigures { get; init; }
 
+    /// <summary>Until it opens, the size of the checkpoint that it starts with; null if that is unknown.</summary>
+    public long? ExpectedBytes { get; init; }
+
     /// <summary>The memory that it uses, while that exceeds a lowered quota; otherwise 0.</summary>
     public long Overuse { get; init; }
 

@@ -37,6 +37,58 @@ public sealed class PoolSimulationSpec
         half => new World(2 * (ulong)half) { EvictsEarly = true }.Run().Violations.ContainsKey(property));
 
     [Fact]
+    public void A_vacated_spare_stays_clear_when_the_controller_returns_from_an_outage() =>
+        Assert.Empty(new World(1723).Run().Violations);
+
+    [Fact]
+    public void A_plan_counts_a_space_that_runs_again_when_its_replacement_fails() =>
+        Assert.Empty(new World(3206).Run().Violations);
+
+    [Fact]
+    public void An_undo_evicts_nothing_where_a_move_has_left_files_of_its_source() =>
+        Assert.Empty(new World(4186).Run().Violations);
+
+    [Theory]
+    [InlineData("n1", true)]
+    [InlineData("n2", false)]
+    public void Only_the_absence_of_a_spare_itself_ends_its_vacating(string absent, bool staysVacated)
+    {
+        var world = Enumerable.Range(1, 100).Select(seed => new World((ulong)seed))
+            .First(one => one is { Members.Length: 1, Machines.Length: 2 });
+        var client = new PoolClient(world);
+
+        world.Run(async () =>
+        {
+            await client.SendAsync(client.New(PoolAction.Vacate) with { Nodes = ["n2"], IsLasting = true });
+            world["n2"].IsCutOff = true;
+            await world.Process.DelayAsync(7);
+            Assert.True(IsVacated());
+            (world["n2"].IsCutOff, world[absent].IsCutOff) = (false, true);
+            await world.Process.DelayAsync(40);
+            (world["n1"].IsCutOff, world["n2"].IsCutOff) = (false, true);
+            await world.Process.DelayAsync(7);
+        });
+
+        Assert.Empty(world.Violations);
+        Assert.Equal(staysVacated, IsVacated());
+
+        bool IsVacated() => world["n1"].Node!.Catalogue.Current.Nodes["n2"].IsVacated;
+    }
+
+    [Fact]
+    public void A_plan_counts_a_backup_that_is_still_being_uploaded()
+    {
+        var report = new NodeReport(0, "", 1L << 40, 0, [], []) { Free = new(1 << 30, 1 << 30) };
+        var node = new SurveyedNode(new("n1", "n1:1", ""), true, report);
+        var restore = new PoolCommand(PoolAction.BeginRestore, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+        var changes = new CatalogueEditor(new(Catalogue.Empty, [node]), restore with { FileBytes = 10 << 20 }).Edit();
+
+        var catalogue = Catalogue.Empty.With(Catalogue.Empty.Next(Guid.NewGuid(), changes));
+
+        Assert.Equal(21 << 20, new DiskForecast(new(catalogue, [node])).MissingOn("n1"));
+    }
+
+    [Fact]
     public void The_plan_of_an_undo_does_not_count_on_empty_directories()
     {
         var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Open, 0, ["n1", "n2", "n3"]);
