@@ -12,6 +12,8 @@ internal sealed class JournalTable : IDisposable
 {
     private const long SynchronousFull = 2;
 
+    private const int LargeAppend = 256 * 1024;
+
     private readonly SqliteConnection _connection;
     private readonly WriteAheadLog? _log;
     private readonly JournalCount? _count;
@@ -82,7 +84,19 @@ internal sealed class JournalTable : IDisposable
 
         if (events.LastOrDefault() is { } last) _count?.Write(last.PersistenceId, last.SequenceNr);
         _log?.Logged(bytes);
+        if (bytes > LargeAppend) ReleaseMemory();
         return bytes;
+    }
+
+    // The parameter, the prepared statement and the page cache would each keep a copy, in every replica of the node.
+    private void ReleaseMemory()
+    {
+        var text = _insert.CommandText;
+        _message.Value = null;
+        // A new text discards the prepared statement.
+        _insert.CommandText = "";
+        _insert.CommandText = text;
+        JournalFile.Execute(_connection, "PRAGMA shrink_memory");
     }
 
     /// <inheritdoc cref="WriteAheadLog.Recover"/>
