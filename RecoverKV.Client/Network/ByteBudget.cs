@@ -32,8 +32,9 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>The number of queued reservations, with those of the total.</summary>
     internal int Waiting => Volatile.Read(ref _waiting) + (total?.Waiting ?? 0);
 
-    /// <summary>The number of bytes that both this budget and its total have left.</summary>
-    internal long Free => Math.Min(limit - Taken, total?.Free ?? long.MaxValue);
+    /// <summary>The number of bytes that both this budget and its total have left. The total does not hold back an
+    /// empty budget, so that others cannot stall its owner.</summary>
+    internal long Free => Taken == 0 ? limit : Math.Min(limit - Taken, total?.Free ?? long.MaxValue);
 
     /// <summary>Reserves the bytes at once, ahead of any waiters. Returns false if they do not all fit.</summary>
     internal bool TryTake(long bytes) => TryTake(bytes, limit);

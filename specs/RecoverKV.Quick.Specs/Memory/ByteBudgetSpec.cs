@@ -20,7 +20,10 @@ public sealed class ByteBudgetSpec
         Assert.False(await second.TakeAsync(4 * MiB, Short, default));
         await Assert.ThrowsAsync<OperationCanceledException>(
             () => second.TakeAsync(4 * MiB, Long, new CancellationToken(true)).AsTask());
-        Assert.Equal((0, 3 * MiB, 5 * MiB), (second.Taken, second.Free, _budget.Taken));
+        Assert.Equal((0, 6 * MiB, 5 * MiB), (second.Taken, second.Free, _budget.Taken));
+        second.Add(MiB);
+        Assert.Equal(2 * MiB, second.Free);
+        second.Return(MiB);
 
         var waiting = second.TakeAsync(4 * MiB, Long, default).AsTask();
         Assert.Equal(1, first.Waiting);
