@@ -54,8 +54,8 @@ internal sealed class HistoryCommand
     private async Task<int> FromClusterAsync(
         ParseResult parsed, HistoryReader reader, HistoryOptions options, CancellationToken cancellation)
     {
-        var printed = await PrintAsync(
-            parsed, parsed.GetValue(_revision) != 0 ? OneAsync(parsed, reader) : ListAsync(), null, cancellation);
+        var listed = parsed.GetValue(_revision) != 0 ? OneAsync(parsed, reader, cancellation) : ListAsync();
+        var printed = await PrintAsync(parsed, listed, null, cancellation);
         var window = await reader.WindowAsync(options.Range, cancellation);
         return Finish(parsed, printed, "the key history", window);
 
