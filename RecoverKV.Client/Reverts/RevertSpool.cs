@@ -66,7 +66,7 @@ internal sealed class RevertSpool(long? limit) : IDisposable
     {
         other.Write(_count);
         _writer.BaseStream.Position = 0;
-        _writer.BaseStream.CopyTo(other.BaseStream);
+        _writer.BaseStream.CopyTo(other.BaseStream, MaxBytesInMemory);
     }
 
     public void Dispose()

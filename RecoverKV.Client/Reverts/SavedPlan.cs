@@ -43,7 +43,7 @@ internal sealed class SavedPlan(string directory, string name, string time)
             const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
             if (OperatingSystem.IsWindows()) Directory.CreateDirectory(directory);
             else Directory.CreateDirectory(directory, Own);
-            using (var file = RevertSpool.CreatePrivate(part, FileMode.Create))
+            using (var file = RevertSpool.CreatePrivate(part, FileMode.Create, FileOptions.WriteThrough))
             using (var writer = new BinaryWriter(file))
             {
                 file.Position = SHA256.HashSizeInBytes;
@@ -54,7 +54,6 @@ internal sealed class SavedPlan(string directory, string name, string time)
                 var checksum = SHA256.HashData(file);
                 file.Position = 0;
                 file.Write(checksum);
-                file.Flush(flushToDisk: true);
             }
 
             File.Move(part, path, overwrite: true);
