@@ -19,7 +19,7 @@ internal static class Canonical
     private static readonly string[] InternalFields =
     [
         "Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal",
-        "History",
+        "History", "Time",
     ];
 
     internal static string Text(object? value, Type? declared = null) => value switch
