@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -81,6 +82,15 @@ public sealed class RecoverKvStore
         options.Validate(ContactPoint.ParseAll(points));
         return StoreActor.PropsFor(
             () => new ClientSource(points, options, followsNewCluster: false), new StoreLimits());
+    }
+
+    /// <summary>Returns the props of a local store actor with its own client for a connection string.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static Props Props(string connectionString, RecoverKvClientOptions? options = null)
+    {
+        var (points, all) = ConnectionStrings.Parse(connectionString, options);
+        return Props(points, all);
     }
 
     /// <summary>Returns the props of a local store actor that uses <paramref name="client"/> and does not dispose it.

@@ -12,6 +12,7 @@ public sealed class RecoverKvOptions
 
     /// <summary>
     /// One or more nodes, separated by commas, each as <c>host:port</c> or as a host with the default port 4051.
+    /// It may be a whole connection string, such as <c>kv1,kv2;Space=shop</c>, and so may have a password.
     /// </summary>
     public string? Endpoints { get; set; }
 
@@ -78,16 +79,16 @@ public sealed class RecoverKvOptions
             Zone = string.IsNullOrEmpty(Zone) ? null : Zone,
             Space = Space,
         };
-        var endpoints = Parse(Endpoints);
+        (var endpoints, options) = Parse(Endpoints, options);
         options.Validate(ContactPoint.ParseAll(endpoints));
         return (endpoints, options);
     }
 
-    private static string[] Parse(string endpoints)
+    private static (string[], RecoverKvClientOptions) Parse(string endpoints, RecoverKvClientOptions options)
     {
         try
         {
-            return EndpointList.Parse(endpoints);
+            return ConnectionStrings.Parse(endpoints, options);
         }
         catch (ArgumentException e)
         {

@@ -16,12 +16,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// </remarks>
 public static class RecoverKvServiceCollectionExtensions
 {
-    /// <summary>Registers a client with the options of the configuration section <c>RecoverKV</c>.</summary>
+    /// <summary>Registers a client with the options of the configuration section <c>RecoverKV</c>. If they have no
+    /// endpoints, it uses <c>ConnectionStrings:RecoverKV</c>.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Changes the options after the section has been read.</param>
     public static IServiceCollection AddRecoverKv(
         this IServiceCollection services, Action<RecoverKvOptions>? configure = null) =>
-        Add(services, null, FromSection(RecoverKvOptions.SectionName), configure);
+        Add(services, null, FromSection(RecoverKvOptions.SectionName), configure).OrConnectionString(null);
 
     /// <summary>Registers a client with the options of a configuration section.</summary>
     /// <param name="services">The application's services.</param>
@@ -33,19 +34,21 @@ public static class RecoverKvServiceCollectionExtensions
 
     /// <summary>Registers a client for the given nodes.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>.</param>
+    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>, or a connection string.</param>
     /// <param name="configure">Sets further options.</param>
     public static IServiceCollection AddRecoverKv(
         this IServiceCollection services, string endpoints, Action<RecoverKvOptions>? configure = null) =>
         Add(services, null, (options, _) => options.Endpoints = endpoints, configure);
 
-    /// <summary>Registers a keyed client with the options of the configuration section <c>RecoverKV:NAME</c>.</summary>
+    /// <summary>Registers a keyed client with the options of the configuration section <c>RecoverKV:NAME</c>. If they
+    /// have no endpoints, it uses <c>ConnectionStrings:NAME</c>.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The service key of the client, and the name of its options.</param>
     /// <param name="configure">Changes the options after the section has been read.</param>
     public static IServiceCollection AddKeyedRecoverKv(
         this IServiceCollection services, string name, Action<RecoverKvOptions>? configure = null) =>
-        Add(services, Checked(name), FromSection($"{RecoverKvOptions.SectionName}:{name}"), configure);
+        Add(services, Checked(name), FromSection($"{RecoverKvOptions.SectionName}:{name}"), configure)
+            .OrConnectionString(name);
 
     /// <summary>Registers a keyed client with the options of a configuration section.</summary>
     /// <param name="services">The application's services.</param>
@@ -60,7 +63,7 @@ public static class RecoverKvServiceCollectionExtensions
     /// <summary>Registers a keyed client for the given nodes.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The service key of the client, and the name of its options.</param>
-    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>.</param>
+    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>, or a connection string.</param>
     /// <param name="configure">Sets further options.</param>
     public static IServiceCollection AddKeyedRecoverKv(
         this IServiceCollection services, string name, string endpoints, Action<RecoverKvOptions>? configure = null) =>
@@ -108,6 +111,13 @@ public static class RecoverKvServiceCollectionExtensions
             name ?? "default", provider.GetRequiredService<IOptionsMonitor<RecoverKvOptions>>().Get(name),
             provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance);
     }
+
+    private static IServiceCollection OrConnectionString(this IServiceCollection services, string? name) =>
+        services.AddOptions<RecoverKvOptions>(name).PostConfigure<IServiceProvider>((options, provider) =>
+        {
+            if (string.IsNullOrWhiteSpace(options.Endpoints) && provider.GetService<IConfiguration>() is { } settings)
+                options.Endpoints = settings.GetConnectionString(name ?? RecoverKvOptions.SectionName);
+        }).Services;
 
     private static Action<RecoverKvOptions, IServiceProvider> FromSection(string path) => (options, provider) =>
     {

@@ -229,6 +229,8 @@ public interface IRecoverKvClient
         WriteAsync([new(OperationKind.Delete, key, default)], returnPrevious, cancellationToken);
 
     /// <inheritdoc cref="RecoverKvClient.Transaction()"/>
+    /// <remarks>Let a mock return <c>new TransactionBuilder(mock)</c>, which calls its <see cref="TransactAsync"/>.
+    /// </remarks>
     TransactionBuilder Transaction() =>
         new(this);
 

@@ -31,7 +31,7 @@ public sealed partial class RecoverKvClient
         var idleSweep = TimeSpan.FromMilliseconds(local is null ? Timing.IdleSweep : Timing.FrontIdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
-        _telemetry = new ClientTelemetry(contacts[0], _poolQueue.Add);
+        _telemetry = new ClientTelemetry(contacts[0], options.Space ?? SpaceName.Default, _poolQueue.Add);
         _events = new ClusterEvents(_telemetry, options.Listener);
         _login = options.User is null ? null : new PasswordLogin(options, Loop);
         _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing)

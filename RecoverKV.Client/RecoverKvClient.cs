@@ -51,18 +51,22 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
 
     /// <summary>Discovers the cluster and connects to it.</summary>
     /// <param name="endpoints">One or more nodes, separated by commas, each as <c>host:port</c> or as a host with the
-    /// default port 4051. One running node is enough.</param>
+    /// default port 4051. One running node is enough. Settings may follow, which makes it a connection string:
+    /// <c>kv1,kv2;Space=shop;User=app;Password=secret;Tls.Authority=ca.pem</c>.</param>
     /// <param name="options">Timeouts, TLS settings and credentials, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the attempt to connect.</param>
     /// <returns>The connected client.</returns>
-    /// <exception cref="ArgumentException">An endpoint or an option is invalid.</exception>
+    /// <exception cref="ArgumentException">The string or an option is invalid, or they contradict.</exception>
     /// <exception cref="NotDoneException">No node answered within
     /// <see cref="RecoverKvClientOptions.ConnectTimeout"/>.</exception>
     /// <exception cref="AuthenticationFailedException">A node refused the user or the password.</exception>
     [OverloadResolutionPriority(-1)]
     public static Task<RecoverKvClient> ConnectAsync(
-        string endpoints, RecoverKvClientOptions? options = null, CancellationToken cancellationToken = default) =>
-        ConnectAsync(EndpointList.Parse(endpoints), options, cancellationToken);
+        string endpoints, RecoverKvClientOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var (points, all) = ConnectionStrings.Parse(endpoints, options);
+        return ConnectAsync(points, all, cancellationToken);
+    }
 
     /// <summary>Stores a value and returns the previous version.</summary>
     /// <param name="key">The key.</param>

@@ -22,9 +22,6 @@ internal sealed record LeaseStoreSettings(
         var deadline = timeouts.OperationTimeout * 0.9;
         var tls = TlsOf(config);
         var options = new RecoverKvClientOptions { Deadline = deadline, ConnectTimeout = deadline, Tls = tls };
-        if (!config.GetValue("endpoints").IsArray() || config.GetStringList("endpoints") is not [_, ..] endpoints)
-            throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
-        Check("endpoints", () => ContactPoint.ParseAll(endpoints));
         Check("tls", options.Validate);
         if (config.GetString("space") is not SpaceName.Default and var space)
             options = options with { Space = space ?? "" };
@@ -36,7 +33,19 @@ internal sealed record LeaseStoreSettings(
             AllowPasswordWithoutTls = FlagOf(config, "allow-password-without-tls"),
             DefersLoginFailure = true,
         };
-        Check("password", () => options.Validate(ContactPoint.ParseAll(endpoints)));
+        var endpoints = config.GetValue("endpoints").IsArray() ? config.GetStringList("endpoints") : [];
+        var text = TextOf(config, "connection-string");
+        if (text is not null)
+        {
+            if (endpoints.Count > 0) throw Invalid("endpoints", "expected none, as connection-string is set.");
+            Check("connection-string", () => (endpoints, options) = ConnectionStrings.Parse(text, options));
+        }
+
+        if (endpoints.Count == 0)
+            throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
+        Check("endpoints", () => ContactPoint.ParseAll(endpoints));
+        Check(
+            text is null ? "password" : "connection-string", () => options.Validate(ContactPoint.ParseAll(endpoints)));
         return new(
             [.. endpoints], options, config.GetString("key-prefix") + settings.LeaseName,
             FlagOf(config, "expire-on-release"));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Discovery;
 using Akka.Hosting;
 using RecoverKV.Client.Akka.Discovery;
@@ -30,6 +31,27 @@ public static class RecoverKvDiscoveryExtensions
         return builder.WithRecoverKvDiscovery(contactPoints, options).WithActors((system, _) =>
             ((RecoverKvDiscovery)AkkaDiscovery.Get(system).LoadServiceDiscovery(RecoverKvDiscovery.Method))
                 .Register(serviceName, host, port));
+    }
+
+    /// <summary>Looks up services through a connection string, and registers this process as an instance.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static AkkaConfigurationBuilder WithRecoverKvDiscovery(
+        this AkkaConfigurationBuilder builder, string connectionString, string serviceName, string host,
+        int port = 8558, RecoverKvClientOptions? options = null)
+    {
+        var (points, all) = ConnectionStrings.Parse(connectionString, options);
+        return builder.WithRecoverKvDiscovery(points, serviceName, host, port, all);
+    }
+
+    /// <summary>Looks up services through a connection string, without registering this process.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static AkkaConfigurationBuilder WithRecoverKvDiscovery(
+        this AkkaConfigurationBuilder builder, string connectionString, RecoverKvClientOptions? options = null)
+    {
+        var (points, all) = ConnectionStrings.Parse(connectionString, options);
+        return builder.WithRecoverKvDiscovery(points, all);
     }
 
     /// <summary>Looks up services in RecoverKV, without registering this process.</summary>

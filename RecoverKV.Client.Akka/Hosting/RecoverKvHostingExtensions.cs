@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Akka.Hosting;
 using RecoverKV.Client.Akka.Coordination;
+using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Client.Akka.Hosting;
 
@@ -35,6 +37,27 @@ public static class RecoverKvHostingExtensions
         ArgumentException.ThrowIfNullOrEmpty(actorName);
         var props = RecoverKvStore.Props(contactPoints, options);
         return builder.WithActors((system, registry) => registry.Register<TKey>(system.ActorOf(props, actorName)));
+    }
+
+    /// <summary>Starts the local store actor <see cref="RecoverKvStore"/> for a connection string.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static AkkaConfigurationBuilder WithRecoverKv(
+        this AkkaConfigurationBuilder builder, string connectionString, RecoverKvClientOptions? options = null)
+    {
+        var (points, all) = ConnectionStrings.Parse(connectionString, options);
+        return builder.WithRecoverKv(points, all);
+    }
+
+    /// <summary>Starts a local store actor under a key and a name of its own, for a connection string.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static AkkaConfigurationBuilder WithRecoverKv<TKey>(
+        this AkkaConfigurationBuilder builder, string actorName, string connectionString,
+        RecoverKvClientOptions? options = null)
+    {
+        var (points, all) = ConnectionStrings.Parse(connectionString, options);
+        return builder.WithRecoverKv<TKey>(actorName, points, all);
     }
 
     /// <summary>Configures the <see cref="RecoverKvLease"/> at <see cref="RecoverKvLease.ConfigPath"/>.</summary>

@@ -18,6 +18,9 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
     /// <summary>The client ports of one or more nodes, each as <c>host:port</c>.</summary>
     public IReadOnlyList<string>? Endpoints { get; set; }
 
+    /// <summary>A connection string, in place of <see cref="Endpoints"/>.</summary>
+    public string? ConnectionString { get; set; }
+
     /// <summary>The key space of the leases. The default is <c>default</c>.</summary>
     public string? Space { get; set; }
 
@@ -66,6 +69,7 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
         ArgumentNullException.ThrowIfNull(builder);
         var hocon = new StringBuilder();
         Set("endpoints", Endpoints is null ? null : $"[{string.Join(", ", Endpoints.Select(Quote))}]");
+        Set("connection-string", Quote(ConnectionString));
         Set("space", Quote(Space));
         Set("key-prefix", Quote(KeyPrefix));
         Set("tls.authority", Quote(Tls?.Authority));

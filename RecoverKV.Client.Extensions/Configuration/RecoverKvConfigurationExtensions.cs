@@ -7,7 +7,7 @@ public static class RecoverKvConfigurationExtensions
 {
     /// <summary>Adds the keys under a prefix as configuration.</summary>
     /// <param name="builder">The application's configuration.</param>
-    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>.</param>
+    /// <param name="endpoints">The nodes, such as <c>"kv1:4051,kv2:4051"</c>, or a connection string.</param>
     /// <param name="prefix">The prefix of the keys, such as <c>"config/shop/"</c>.</param>
     /// <param name="optional">Whether the application starts if the cluster is unavailable.</param>
     public static IConfigurationBuilder AddRecoverKv(

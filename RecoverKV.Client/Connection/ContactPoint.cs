@@ -11,7 +11,13 @@ internal sealed record ContactPoint(string Host, int Port)
     internal static ContactPoint[] ParseAll(IEnumerable<string> texts)
     {
         ArgumentNullException.ThrowIfNull(texts);
-        ContactPoint[] points = [.. texts.Select(Parse).Distinct()];
+        string[] all = [.. texts];
+        var bad = Array.FindIndex(all, text => TryParse(StrayCharacters.Trim(text ?? "")) is null);
+        if (bad >= 0 && ConnectionStrings.MayHavePassword(string.Join(' ', all)))
+            throw new ArgumentException(
+                $"Contact point {bad + 1} is not valid; expected host:port, such as 127.0.0.1:4053, without a user or "
+                + "settings. It is not shown, because it may have a password.");
+        ContactPoint[] points = [.. all.Select(Parse).Distinct()];
         return points.Length > 0
             ? points
             : throw new ArgumentException("At least one contact point (host:port) is required.");

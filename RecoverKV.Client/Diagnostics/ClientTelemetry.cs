@@ -13,8 +13,9 @@ namespace RecoverKV.Client.Diagnostics;
 /// a value or an exception's message, which may quote a key. Thread-safe.
 /// </summary>
 /// <param name="server">The client's first contact point, which stands for the cluster.</param>
+/// <param name="space">The name of the client's key space.</param>
 /// <param name="later">Runs work off the client's thread.</param>
-internal sealed class ClientTelemetry(ContactPoint server, Action<IThreadPoolWorkItem> later)
+internal sealed class ClientTelemetry(ContactPoint server, string space, Action<IThreadPoolWorkItem> later)
 {
     private static readonly string? s_version = typeof(ClientTelemetry).Assembly.GetName().Version?.ToString(3);
     private static readonly ActivitySource s_source = new(RecoverKvTelemetry.ActivitySourceName, s_version);
@@ -142,7 +143,8 @@ internal sealed class ClientTelemetry(ContactPoint server, Action<IThreadPoolWor
 
     private TagList Tags() => new()
     {
-        { "db.system.name", "recoverkv" }, { "server.address", _address }, { "server.port", _port },
+        { "db.system.name", "recoverkv" }, { "db.namespace", space },
+        { "server.address", _address }, { "server.port", _port },
     };
 
     private TagList Tags(string name, string value)

@@ -7,6 +7,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Testing;
@@ -40,6 +41,9 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
     /// <summary>The addresses of all nodes, as <c>host:port,host:port</c>, for further clients.</summary>
     public string Endpoints => string.Join(',', _nodes.Select(node => node.Server.Endpoint));
 
+    /// <summary>The connection string for further clients. With TLS, it names the files of the first node.</summary>
+    public string ConnectionString => ConnectionStrings.Format(Endpoints, _nodes[0].Settings.Tls.ForClient());
+
     /// <summary>The URL of etcd's API on each node.</summary>
     public IReadOnlyList<string> EtcdUrls => [.. _nodes.Select(node => node.Server.EtcdUrl).OfType<string>()];
 
@@ -67,13 +71,8 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
             await Task.WhenAll(cluster._nodes.Select(node => node.StartAsync(cancellation))).ConfigureAwait(false);
             // First, because a client that finds no sequencer pauses before it asks again.
             await cluster.WaitUntilReadyAsync(cancellation).ConfigureAwait(false);
-            var options = new RecoverKvClientOptions
-            {
-                Tls = cluster._nodes[0].Settings.Tls.ForClient(),
-                ConnectTimeout = ReadyTimeout,
-            };
-            cluster._client =
-                await RecoverKvClient.ConnectAsync(cluster.Endpoints, options, cancellation).ConfigureAwait(false);
+            cluster._client = await RecoverKvClient.ConnectAsync(
+                cluster.ConnectionString, new() { ConnectTimeout = ReadyTimeout }, cancellation).ConfigureAwait(false);
             return cluster;
         }
         catch

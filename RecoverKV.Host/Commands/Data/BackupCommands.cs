@@ -10,6 +10,7 @@ using RecoverKV.Client;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Host.Loading;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Commands;
 
@@ -18,9 +19,6 @@ internal static class BackupCommands
 {
     private const string LocalNodes = "node1,node2,node3";
     private const string Failed = "the backup failed";
-    private const string Partial = ".partial";
-    private const int GuidLength = 32;
-    private static readonly TimeSpan Abandoned = TimeSpan.FromDays(1);
 
     public static Command CreateBackup(CommandContext context)
     {
@@ -115,31 +113,6 @@ internal static class BackupCommands
                 + "either all nodes with their addresses, or none");
     }
 
-    // What is left of backups that were killed: nobody has it open. To another place one may be about to get its name,
-    // and is open no more.
-    private static void RemoveAbandoned(string name)
-    {
-        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(name)!, $"*{Partial}*"))
-        {
-            var partial = file[..(file.LastIndexOf(Partial, StringComparison.Ordinal) + Partial.Length)];
-            var (whole, id) = (Path.ChangeExtension(partial, null), Path.GetExtension(partial[..^Partial.Length]));
-            if (id.Length < 2 || !id.Skip(1).All(char.IsAsciiHexDigit)) continue;
-            var isAbandoned = whole[..^id.Length] == name || id.Length == GuidLength + 1 && IsOld(file);
-            if (!isAbandoned || CheckpointFile.IsInUse(partial)) continue;
-            try
-            {
-                CheckpointFile.Delete(partial);
-            }
-            catch (UnauthorizedAccessException)
-            {
-                // Somebody else's, in a folder of many.
-            }
-        }
-    }
-
-    private static bool IsOld(string file) =>
-        new FileInfo(file) is { Exists: true } left && left.LastWriteTimeUtc < DateTime.UtcNow - Abandoned;
-
     /// <summary>Runs what fails with one line.</summary>
     public static void Run(Action action) => Run(() =>
     {
@@ -211,29 +184,11 @@ internal static class BackupCommands
     {
         if (File.Exists(name) || Directory.Exists(name))
             throw new UsageException($"{name} already exists; choose another name or remove it");
-        RemoveAbandoned(name);
-        var info = await SaveAsync(name, create);
+        BackupWriter.RemoveAbandoned(name);
+        var info = await BackupWriter.SaveAsync(name, create);
         var bytes = new FileInfo(name).Length;
         JsonOutput.Print(
             terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes", json => WriteFile(json, name, bytes, info));
-    }
-
-    /// <summary>Creates a backup under a temporary name, and renames it when it is complete.</summary>
-    public static async Task<BackupInfo> SaveAsync(string name, Func<string, Task<BackupInfo>> create)
-    {
-        // Another backup to the same name may be in flight.
-        var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
-        try
-        {
-            var info = await create(partial);
-            File.Move(partial, name, overwrite: false);
-            DurableFiles.FlushDirectory(Path.GetDirectoryName(name)!);
-            return info;
-        }
-        finally
-        {
-            CheckpointFile.Delete(partial);
-        }
     }
 
     // Standard output has only the backup, so the result goes to standard error.
@@ -270,23 +225,15 @@ internal static class BackupCommands
     private static async Task<BackupInfo> TakeAsync(
         Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)
     {
-        using var file = CheckpointFile.Open(path);
-        await using var parts = StateParts.ReadAsync(client, node, cancellation).GetAsyncEnumerator(cancellation);
-        // How many keys there are is known with the first part, for which the node has to write its checkpoint.
-        var hasPart = await LoadProgress.ShowAsync(
-            terminal, null, () => 0, () => 0, () => parts.MoveNextAsync().AsTask());
-        long keys = 0;
-        var total = hasPart ? parts.Current.Chunk.Totals.Keys : 0;
-        return await LoadProgress.ShowAsync(terminal, Math.Max(total, 1), () => keys, () => keys, async () =>
+        long keys = 0, total = 1;
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var writing = BackupWriter.WriteAsync(StateParts.ReadAsync(client, node, cancellation), path, chunk =>
         {
-            for (; hasPart; hasPart = await parts.MoveNextAsync())
-            {
-                var (part, chunk) = parts.Current;
-                keys += chunk.Part.Keys.Count;
-                if (StateParts.Save(file, part, chunk) is { } info) return info;
-            }
-
-            throw new BadBackupException("the node did not send the last part of the backup");
+            (keys, total) = (keys + chunk.Part.Keys.Count, Math.Max(total, chunk.Totals.Keys));
+            started.TrySetResult();
         });
+        // How many keys there are is known with the first part, for which the node has to write its checkpoint.
+        await LoadProgress.ShowAsync(terminal, null, () => 0, () => 0, () => Task.WhenAny(started.Task, writing));
+        return await LoadProgress.ShowAsync(terminal, total, () => keys, () => keys, () => writing);
     }
 }

@@ -3,7 +3,7 @@ using System.CommandLine;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Server;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -37,7 +37,7 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
     {
         var listed = await client.ListSpacesAsync(cancellation);
         DurableFiles.CreateDirectory(directory);
-        await BackupCommands.SaveAsync(
+        await BackupWriter.SaveAsync(
             _backup.FileOf(SpaceName.Default),
             path => BackupCommands.CreateAsync(terminal, client, null, path, cancellation));
         var (root, spaces) = BackupCommands.Run(_backup.VerifyDefault);
@@ -64,8 +64,8 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
         {
             try
             {
-                await BackupCommands.SaveAsync(
-                    _backup.FileOf(space.Name), path => TakeAsync(space.Name, node, path, cancellation));
+                var parts = RelayedBackup.ReadAsync(client, space.Name, node, cancellation);
+                await BackupWriter.SaveAsync(_backup.FileOf(space.Name), path => BackupWriter.WriteAsync(parts, path));
                 var copy = await OwnThread.Run(() => _backup.Verify(space), cancellation);
                 lock (_output) PoolBackup.Print(terminal, parsed, space.Name, copy);
                 return null;
@@ -81,16 +81,5 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
         }
 
         return problem ?? "it has no replica";
-    }
-
-    private async Task<BackupInfo> TakeAsync(string space, string node, string path, CancellationToken cancellation)
-    {
-        using var file = await OwnThread.Run(() => CheckpointFile.Open(path), cancellation);
-        await foreach (var (part, chunk) in RelayedBackup.ReadAsync(client, space, node, cancellation))
-        {
-            if (await OwnThread.Run(() => StateParts.Save(file, part, chunk), cancellation) is { } info) return info;
-        }
-
-        throw new BadBackupException("the node did not send the last part of the backup");
     }
 }

@@ -195,6 +195,8 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
     [InlineData("endpoints = []", "\"endpoints\"", "expected a list")]
     [InlineData("endpoints = \"127.0.0.1:1\"", "\"endpoints\"", "expected a list")]
     [InlineData("endpoints = [nowhere]", "\"endpoints\"", "expected host:port")]
+    [InlineData("connection-string = localhost", "\"endpoints\"", "expected none")]
+    [InlineData("endpoints = []\nconnection-string = \"localhost;Space=\"", "\"connection-string\"", "Space is empty")]
     [InlineData("tls.key = app.key", "\"tls.authority\"", "expected the path")]
     [InlineData("tls.authority = missing.pem", "\"tls\"", "missing.pem")]
     [InlineData("expire-on-release = maybe", "\"expire-on-release\"", "expected on or off")]

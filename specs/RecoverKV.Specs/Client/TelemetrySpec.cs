@@ -53,6 +53,7 @@ public sealed class TelemetrySpec
         Assert.All(seen.Of(Duration).Concat(spanTags), tags =>
         {
             Assert.Equal(("recoverkv", "127.0.0.1"), (tags["db.system.name"], tags["server.address"]));
+            Assert.Equal("default", tags["db.namespace"]);
             Assert.DoesNotContain("secret", string.Join(' ', tags));
         });
         Assert.All(seen.Spans, span => Assert.Equal(
@@ -98,7 +99,8 @@ public sealed class TelemetrySpec
     [Fact]
     public void Without_a_listener_a_call_allocates_nothing_and_keeps_its_task()
     {
-        var telemetry = new ClientTelemetry(new ContactPoint("127.0.0.1", 1), _ => Assert.Fail("Nothing is queued."));
+        var telemetry = new ClientTelemetry(
+            new ContactPoint("127.0.0.1", 1), "default", _ => Assert.Fail("Nothing is queued."));
         var task = new TaskCompletionSource<int>().Task;
         WriteOperation[] put = [new(OperationKind.Put, "k", default)];
         _ = telemetry.Start("get").Track(task);

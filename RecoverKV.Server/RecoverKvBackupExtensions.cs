@@ -1,0 +1,59 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Server;
+using RecoverKV.Server.Common;
+
+namespace RecoverKV.Client;
+
+/// <summary>Takes backups. A backup is a node's SQLite file, so the client's own package cannot write one.</summary>
+public static class RecoverKvBackupExtensions
+{
+    /// <summary>
+    /// Saves the client's key space to a file, as <c>recoverkv backup</c> does. It has every write that was
+    /// acknowledged before the call, and appears only when it is complete and durable.
+    /// </summary>
+    /// <param name="client">A client from <c>ConnectAsync</c> or <c>AddRecoverKv</c>.</param>
+    /// <param name="path">The file to create, in an existing directory.</param>
+    /// <param name="cancellationToken">Cancels the backup, which as a whole has no deadline.</param>
+    /// <returns>The revision of the backup.</returns>
+    /// <exception cref="IOException">The file exists, or cannot be written.</exception>
+    /// <exception cref="NotDoneException">The cluster is unavailable, or the user may not take backups.</exception>
+    /// <exception cref="NotSupportedException">The client is another implementation of the interface, or the process
+    /// uses an unsuitable SQLite library.</exception>
+    public static Task<long> BackupAsync(
+        this IRecoverKvClient client, string path, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var file = Path.GetFullPath(path);
+        return Task.Run(() => SaveAsync(client, file, cancellationToken), cancellationToken);
+    }
+
+    private static async Task<long> SaveAsync(IRecoverKvClient client, string path, CancellationToken cancellation)
+    {
+        if (Path.Exists(path)) throw new IOException($"{path} already exists; choose another name or remove it.");
+        var connected = client switch
+        {
+            RecoverKvClient direct => direct,
+            IConnectingClient injected => await injected.ConnectedAsync(cancellation),
+            _ => throw new NotSupportedException("A backup needs a client from ConnectAsync or AddRecoverKv."),
+        };
+        try
+        {
+            SqliteLibrary.Check();
+            BackupWriter.RemoveAbandoned(path);
+            var parts = StateParts.ReadAsync(connected, null, cancellation);
+            return (await BackupWriter.SaveAsync(path, file => BackupWriter.WriteAsync(parts, file))).Totals.Revision;
+        }
+        catch (NodeFailedException e)
+        {
+            throw new NotSupportedException($"A backup needs the same SQLite library as a node. {e.Message}", e);
+        }
+        catch (Exception e) when (
+            e is BadBackupException or SqliteException or FormatException or UnauthorizedAccessException)
+        {
+            throw new IOException($"The backup to {path} failed: {e.Message}", e);
+        }
+    }
+}
