@@ -36,5 +36,7 @@ public sealed class MockTests
         (await store.Transaction().IfAbsent("job").Then(Operation.Put("job", "me")).CommitAsync()).Succeeded;
 
     private static bool IsClaim(Transaction sent) =>
-        sent is { Conditions: [var only], Then: [TransactionOperation.Put] } && only == Condition.Absent("job");
+        sent is { Conditions: [var only], Then: [TransactionOperation.Put put] } && put.Key == "job"
+        && only is { Target: ConditionTarget.Version, Comparison: Comparison.Equal, Number: 0 }
+        && only.Range.Contains("job");
 }
