@@ -84,4 +84,20 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
         EventId = 8, EventName = "ReloadCallbackFailed", Level = LogLevel.Error,
         Message = "The application failed to apply a change of the configuration under {Prefix}.")]
     public static partial void ReloadCallbackFailed(ILogger logger, Exception exception, Key prefix);
+
+    [LoggerMessage(20, LogLevel.Information, "The view of {Prefix} has loaded revision {Revision}.")]
+    public static partial void ViewLoaded(ILogger logger, string prefix, long revision);
+
+    [LoggerMessage(EventId = 21, Message = "The view of {Prefix} will read its keys again. {Reason}")]
+    public static partial void ViewInterrupted(ILogger logger, LogLevel level, string prefix, string reason);
+
+    [LoggerMessage(22, LogLevel.Warning, "The view of {Prefix} may be out of date at revision {Revision}. {Reason}")]
+    public static partial void ViewStale(ILogger logger, string prefix, long revision, string reason);
+
+    [LoggerMessage(23, LogLevel.Information, "The view of {Prefix} is current again at revision {Revision}.")]
+    public static partial void ViewCurrent(ILogger logger, string prefix, long revision);
+
+    [LoggerMessage(
+        24, LogLevel.Warning, "A view skips {Count} unreadable key(s) at revision {Revision}, such as {Key}: {Error}.")]
+    public static partial void ViewKeysSkipped(ILogger logger, int count, long revision, string key, string error);
 }

@@ -37,6 +37,9 @@ internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, I
     // A container or a configuration root may be disposed synchronously.
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
+    /// <summary>The client of the present cluster, for calls that pass revisions to each other.</summary>
+    internal Task<RecoverKvClient> PinAsync(CancellationToken cancellation) => CallAsync(Task.FromResult, cancellation);
+
     private RecoverKvClient? Connected
     {
         get

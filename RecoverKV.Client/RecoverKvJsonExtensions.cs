@@ -13,7 +13,7 @@ namespace RecoverKV.Client;
 /// </remarks>
 public static class RecoverKvJsonExtensions
 {
-    private const string Reflection = "Serialization may need reflection. Use the overload that takes a JsonTypeInfo.";
+    internal const string Reflection = "Serialization may need reflection. Use the overload that takes a JsonTypeInfo.";
 
     /// <summary>Reads a key and deserializes its value. An absent key gives the default of the type.</summary>
     [RequiresUnreferencedCode(Reflection)]
@@ -145,7 +145,7 @@ public static class RecoverKvJsonExtensions
 
     [RequiresUnreferencedCode(Reflection)]
     [RequiresDynamicCode(Reflection)]
-    private static JsonTypeInfo<T> TypeInfo<T>(JsonSerializerOptions? options)
+    internal static JsonTypeInfo<T> TypeInfo<T>(JsonSerializerOptions? options)
     {
         options ??= JsonSerializerOptions.Web;
         // JsonSerializer does the same on its first use of the options.

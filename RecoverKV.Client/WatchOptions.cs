@@ -26,4 +26,10 @@ public sealed record WatchOptions
 
     /// <summary>The bytes of unconsumed events above which the client asks for no more.</summary>
     internal int BufferBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>Called with the node's revision whenever the watch has caught up with it, and with
+    /// <see cref="NotServed"/> when the watch has no node. It runs under the lock of all watches.</summary>
+    internal Action<long>? CurrentAt { get; init; }
+
+    internal const long NotServed = long.MaxValue;
 }

@@ -77,6 +77,7 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     /// <summary>Its node told something.</summary>
     internal void Take(WatchAnswer answer)
     {
+        if (_isUpToDate && answer.Changes.Count == 0) ReportCurrentAt(answer.Revision);
         // By this a node says that it has begun.
         _isUpToDate |= answer.Changes.Count == 0;
         if (Next == 0)
@@ -137,7 +138,10 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
         _incomplete.Clear();
         _incompleteBytes = 0;
         (Node, _isUpToDate) = (null, false);
+        ReportCurrentAt(WatchOptions.NotServed);
     }
+
+    internal void ReportCurrentAt(long revision) => options.CurrentAt?.Invoke(revision);
 
     /// <summary>The application took something.</summary>
     internal void Taken(WatchBatch batch)

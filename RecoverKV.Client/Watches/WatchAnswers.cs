@@ -49,6 +49,7 @@ internal sealed partial class WatchKeeper
         if (from is null || !_streams.TryGetValue(from, out var stream)) return;
         foreach (var watch in stream.Watches.Where(w => w.IsUpToDate).ToList())
         {
+            watch.ReportCurrentAt(revision);
             watch.Complete(revision);
             HoldIfFull(watch);
         }

@@ -217,6 +217,7 @@ internal sealed partial class WatchKeeper
         var table = _map.Table ?? throw new InvalidOperationException("The client has no cluster view yet.");
         if (InTurn(table, watch.Left, now) is not { } node)
         {
+            watch.ReportCurrentAt(WatchOptions.NotServed);
             _map.WantView();
             return;
         }

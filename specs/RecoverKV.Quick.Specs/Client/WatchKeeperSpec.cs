@@ -46,6 +46,22 @@ public sealed class WatchKeeperSpec
     }
 
     [Fact]
+    public void A_watch_reports_that_it_has_no_node_and_the_revision_at_which_it_has_caught_up()
+    {
+        var reported = new List<long>();
+        var watch = _h.Watches.Open(KeyRange.All, new() { FromRevision = 5, CurrentAt = reported.Add });
+        Tell(watch, 4);
+        _h.Lose(watch.Node!.Node);
+        Tell(watch, 4);
+        Tell(watch, 6, Put("a", 6));
+        Assert.Equal([WatchOptions.NotServed], reported);
+
+        Tell(watch, 8);
+        Answer(watch, new WatchAnswer(0, WatchStatus.Done, [], 9));
+        Assert.Equal([WatchOptions.NotServed, 8, 9], reported);
+    }
+
+    [Fact]
     public void A_connection_that_breaks_takes_its_watches_with_it_and_no_others()
     {
         var (first, second) = (Begin(from: 5), Begin(from: 5));
