@@ -97,18 +97,22 @@ internal sealed partial class LazyClient : IConnectingClient
 
     public Task<HeldLock> LockAsync(
         string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
-        CallAsync(client => client.LockAsync(name, options, cancellationToken), cancellationToken);
+        CallAsync(
+            client => client.LockAsync(name, options, cancellationToken), cancellationToken,
+            waitsForever: options?.Wait is null);
 
     public Task<Leadership> CampaignAsync(
         string name, ReadOnlyMemory<byte> value, LockOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        CallAsync(client => client.CampaignAsync(name, value, options, cancellationToken), cancellationToken);
+        CallAsync(
+            client => client.CampaignAsync(name, value, options, cancellationToken), cancellationToken,
+            waitsForever: options?.Wait is null);
 
     public IAsyncEnumerable<KeyValue> ObserveAsync(string name, CancellationToken cancellationToken = default) =>
         Enumerate(client => client.ObserveAsync(name, cancellationToken), waitsForever: true, cancellationToken);
 
     public Task WaitForAbsenceAsync(Key key, CancellationToken cancellationToken = default) =>
-        CallAsync(client => client.WaitForAbsenceAsync(key, cancellationToken), cancellationToken);
+        CallAsync(client => client.WaitForAbsenceAsync(key, cancellationToken), cancellationToken, waitsForever: true);
 
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         CallAsync(client => client.GetStatusAsync(cancellationToken), cancellationToken);

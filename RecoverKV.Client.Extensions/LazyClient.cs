@@ -49,20 +49,21 @@ internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, I
         }
     }
 
-    private Task<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
-    {
-        return Connected is { } client ? call(client) : LaterAsync(this, call, cancellation);
+    private Task<T> CallAsync<T>(
+        Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation, bool waitsForever = false) =>
+        Connected is { } client ? call(client) : CallLaterAsync(call, waitsForever, cancellation);
 
-        static async Task<T> LaterAsync(
-            LazyClient lazy, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) =>
-            await call(await lazy.WaitAsync(forever: false, cancellation).ResumeOnWorker()).ResumeOnWorker();
-    }
+    private Task CallAsync(
+        Func<RecoverKvClient, Task> call, CancellationToken cancellation, bool waitsForever = false) =>
+        Connected is { } client ? call(client) : CallLaterAsync(call, waitsForever, cancellation);
 
-    private Task CallAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
-        Connected is { } client ? call(client) : CallLaterAsync(call, cancellation);
+    private async Task<T> CallLaterAsync<T>(
+        Func<RecoverKvClient, Task<T>> call, bool waitsForever, CancellationToken cancellation) =>
+        await call(await WaitAsync(waitsForever, cancellation).ResumeOnWorker()).ResumeOnWorker();
 
-    private async Task CallLaterAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
-        await call(await WaitAsync(forever: false, cancellation).ResumeOnWorker()).ResumeOnWorker();
+    private async Task CallLaterAsync(
+        Func<RecoverKvClient, Task> call, bool waitsForever, CancellationToken cancellation) =>
+        await call(await WaitAsync(waitsForever, cancellation).ResumeOnWorker()).ResumeOnWorker();
 
     private IAsyncEnumerable<T> Enumerate<T>(
         Func<RecoverKvClient, IAsyncEnumerable<T>> call, bool waitsForever, CancellationToken cancellation) =>

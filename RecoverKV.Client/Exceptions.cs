@@ -10,6 +10,10 @@ public class RecoverKvException : Exception
 {
     /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public RecoverKvException(string message, Exception? inner = null) : base(message, inner) { }
+
+    /// <summary>Whether the request got no response. The subclasses of <see cref="NotDoneException"/> are
+    /// refusals.</summary>
+    internal bool IsUnanswered => this is OutcomeUnknownException || GetType() == typeof(NotDoneException);
 }
 
 /// <summary>The request was not applied and never will be. Nothing was changed.</summary>

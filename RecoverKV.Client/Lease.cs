@@ -56,6 +56,9 @@ public sealed class Lease : IAsyncDisposable
     /// <inheritdoc cref="LeaseKeeper.IsOverdue"/>
     internal bool IsOverdue => _client!.LeaseKeeper.IsOverdue(_kept!);
 
+    /// <inheritdoc cref="LeaseKeeper.TimeLeft"/>
+    internal long TimeLeft => _client!.LeaseKeeper.TimeLeft(_kept!);
+
     /// <summary>Changes the time between renewals, which is a third of the time to live by default.</summary>
     internal void RenewEvery(TimeSpan interval) =>
         _client!.LeaseKeeper.RenewEvery(_kept!, Operation.MillisecondsOf(interval));
@@ -66,9 +69,13 @@ public sealed class Lease : IAsyncDisposable
     /// <inheritdoc cref="KeptLease.Refusal"/>
     internal NotDoneException? Refusal => _kept!.Refusal;
 
+    /// <summary>Like <see cref="DisposeAsync"/>, with an idempotent call that follows the revocation.</summary>
+    internal Task EndAsync(Func<Task<bool>> afterwards) =>
+        Interlocked.Exchange(ref _revoke, null) is null ? Task.CompletedTask : _client!.EndAsync(_kept!, afterwards);
+
     /// <summary>
-    /// Revokes the lease, which deletes its keys. A failure is not reported; the lease then expires after its time to
-    /// live.
+    /// Revokes the lease, which deletes its keys. It waits for at most 2 seconds, and reports no failure. The client
+    /// then keeps trying in the background. If the client is disposed first, the lease expires.
     /// </summary>
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _revoke, null)?.Invoke() ?? default;
 }

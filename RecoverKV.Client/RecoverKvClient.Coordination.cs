@@ -21,8 +21,8 @@ public sealed partial class RecoverKvClient
     /// died.</returns>
     /// <exception cref="TakenException">Another client still held the lock after
     /// <see cref="LockOptions.Wait"/>.</exception>
-    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
-    /// too long.</exception>
+    /// <exception cref="RecoverKvException">The request was refused, or <see cref="LockOptions.Wait"/> ended during an
+    /// outage. Until then, a waiter that has lost its lease joins the queue again.</exception>
     /// <remarks>
     /// See <see cref="HeldLock"/> for what a lock guarantees, and what it cannot guarantee while a process is paused.
     /// </remarks>
@@ -49,8 +49,8 @@ public sealed partial class RecoverKvClient
     /// <returns>The leadership. Dispose it to resign.</returns>
     /// <exception cref="TakenException">Another client was still the leader after
     /// <see cref="LockOptions.Wait"/>.</exception>
-    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
-    /// too long.</exception>
+    /// <exception cref="RecoverKvException">The request was refused, or <see cref="LockOptions.Wait"/> ended during an
+    /// outage. Until then, a waiter that has lost its lease joins the queue again.</exception>
     public Task<Leadership> CampaignAsync(
         string name, ReadOnlyMemory<byte> value, LockOptions? options = null,
         CancellationToken cancellationToken = default) =>
@@ -77,8 +77,8 @@ public sealed partial class RecoverKvClient
     /// <returns>The leadership. Dispose it to resign.</returns>
     /// <exception cref="TakenException">Another client was still the leader after
     /// <see cref="LockOptions.Wait"/>.</exception>
-    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
-    /// too long.</exception>
+    /// <exception cref="RecoverKvException">The request was refused, or <see cref="LockOptions.Wait"/> ended during an
+    /// outage. Until then, a waiter that has lost its lease joins the queue again.</exception>
     public Task<Leadership> CampaignAsync(
         string name, string value, LockOptions? options = null, CancellationToken cancellationToken = default) =>
         CampaignAsync(name, Encoding.UTF8.GetBytes(value), options, cancellationToken);
@@ -94,20 +94,20 @@ public sealed partial class RecoverKvClient
     public IAsyncEnumerable<KeyValue> ObserveAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var leaders = new NativeLockQueue(this, name).LeadersAsync(cancellationToken);
+        var leaders = new NativeLockQueue(this, name, outlastsOutages: true).LeadersAsync(cancellationToken);
         return new BatchedEnumerable<KeyValue>(leaders, cancellationToken);
     }
 
     /// <summary>
     /// Waits until a key does not exist. This makes the key a barrier: all waiters continue when it is deleted or its
-    /// lease expires.
+    /// lease expires. The wait outlasts outages.
     /// </summary>
     public Task WaitForAbsenceAsync(Key key, CancellationToken cancellationToken = default) =>
         ClientCall.Run(async () =>
         {
             var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
-            while (await RangeAsync(query, cancellationToken: cancellationToken).ConfigureAwait(false)
-                is { Items.Count: > 0 } found)
+            Task<RangeResult> Read() => RangeAsync(query, cancellationToken: cancellationToken);
+            while (await PersistAsync(Read, cancellationToken).ConfigureAwait(false) is { Items.Count: > 0 } found)
                 await DeletedAsync(key, found.Revision, null, cancellationToken).ConfigureAwait(false);
         });
 

@@ -7,6 +7,9 @@ namespace RecoverKV.Client;
 // Leases: keys that are deleted when their owner is gone.
 public sealed partial class RecoverKvClient
 {
+    // When disposals stop waiting for their revocations; 0 if none has started since the last one ended.
+    private long _awaitRevocationsUntil;
+
     /// <summary>Grants a lease. By default, the client keeps it alive until it is disposed.</summary>
     /// <param name="timeToLive">How long the lease outlives its last renewal, for example after this process has died.
     /// A lease of less than a few seconds can also expire during a failover.</param>
@@ -106,20 +109,39 @@ public sealed partial class RecoverKvClient
     /// <summary>Nobody relies on a lease any more; it ends by itself.</summary>
     internal void Lose(KeptLease lease) => _core.Leases.Release(lease);
 
-    /// <summary>Ends a lease that nobody relies on any more; that it cannot be done is no failure.</summary>
-    internal async Task EndAsync(KeptLease lease)
+    /// <summary>
+    /// Revokes a lease that nobody relies on any more. The revocation outlasts this call and any outage, because a
+    /// cluster that returns gives the lease its whole time to live again.
+    /// </summary>
+    /// <param name="lease">The lease.</param>
+    /// <param name="afterwards">A further idempotent call, which is repeated in the same way.</param>
+    internal async Task EndAsync(KeptLease lease, Func<Task<bool>>? afterwards = null)
     {
-        // By then it has ended by itself.
-        var left = lease.IsCancellationRequested ? lease.TimeToLive / 10 : lease.TimeToLive;
         _core.Leases.Release(lease);
+        var now = _clock();
+        var until = Interlocked.CompareExchange(ref _awaitRevocationsUntil, now + Timing.Revocation, 0);
+        var wait = TimeSpan.FromMilliseconds(until == 0 ? Timing.Revocation : until - now);
+        var revoked = RevokeAsync();
+        if (wait > TimeSpan.Zero) await Loop.WaitAsync(revoked, wait, CancellationToken.None).ConfigureAwait(false);
+
+        async Task RevokeAsync()
+        {
+            var revoke = new RevokeLease(lease.Id, lease.Granted);
+            await CleanUpAsync(() => ExecuteAsync(revoke, CancellationToken.None)).ConfigureAwait(false);
+            if (afterwards is not null) await CleanUpAsync(afterwards).ConfigureAwait(false);
+            Volatile.Write(ref _awaitRevocationsUntil, 0);
+        }
+    }
+
+    private async Task CleanUpAsync<T>(Func<Task<T>> call)
+    {
         try
         {
-            var end = Math.Min(Deadline, _clock() + left);
-            await DoAsync(new RevokeLease(lease.Id, lease.Granted), end, CancellationToken.None).ConfigureAwait(false);
+            await PersistAsync(call, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) when (e is RecoverKvException or ObjectDisposedException)
         {
-            // It has ended already, or ends by itself.
+            // The lease has ended already, or expires.
         }
     }
 }

@@ -83,6 +83,10 @@ internal static class Timing
     /// 250 ms.</summary>
     internal const int MaxBackoff = 200;
 
+    /// <summary>How long the disposals of leases wait, all together, for a cluster that does not respond. It covers a
+    /// fail-over, and is far below the 10 s that Docker allows for a shutdown.</summary>
+    internal const int Revocation = 2000;
+
     /// <summary>A message without any answer stops holding back others after this.</summary>
     internal const int MaxFlight = 25;
 

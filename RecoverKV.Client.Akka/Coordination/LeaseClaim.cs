@@ -9,6 +9,8 @@ namespace RecoverKV.Client.Akka.Coordination;
 /// </summary>
 internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
 {
+    private volatile bool _isRevoked;
+
     /// <summary>Whether the nodes cannot have expired the client lease yet, by this process's clock.</summary>
     internal bool IsValid => lease.IsValid;
 
@@ -29,6 +31,12 @@ internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
     /// <summary>Stops renewing the client lease, which then expires unless it is revoked.</summary>
     internal void Abandon() => lease.Lose();
 
+    /// <summary>Stops renewing the client lease, and revokes it as soon as the cluster responds.</summary>
+    internal void Discard()
+    {
+        if (!_isRevoked) _ = lease.DisposeAsync().AsTask();
+    }
+
     /// <summary>When this returns, the claim does not own the key and never will.</summary>
     internal async Task RevokeAsync(CancellationToken cancellation)
     {
@@ -42,6 +50,13 @@ internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
         {
             // It has expired, or an earlier attempt has revoked it.
         }
+        catch
+        {
+            Discard();
+            throw;
+        }
+
+        _isRevoked = true;
     }
 
     // An operator may delete or overwrite the key. Renewals would not notice that, because the client lease lives on.
@@ -71,6 +86,10 @@ internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
         }
 
         Abandon();
+        // The owner has the rest of the time to live to stop. After an outage, the cluster would grant it all again.
+        while (lease.TimeLeft is > 0 and var left)
+            await Task.Delay((int)Math.Min(left, int.MaxValue)).ConfigureAwait(false);
+        Discard();
     }
 
     /// <summary>Waits for a change of the key. Returns false if the next revision has been compacted.</summary>

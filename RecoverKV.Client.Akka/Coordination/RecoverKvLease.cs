@@ -53,8 +53,8 @@ public sealed class RecoverKvLease : AkkaLease
 
     /// <summary>Acquires the lease if it is free, without waiting for a holder.</summary>
     /// <returns>True if this instance holds the lease, also if it already did. False if another one does.</returns>
-    /// <exception cref="LeaseException">The outcome is unknown. The lease is not renewed, and the next
-    /// <see cref="Acquire()"/> or <see cref="Release"/> removes whatever the attempt has left in the store.</exception>
+    /// <exception cref="LeaseException">The outcome is unknown. Whatever the attempt has left in the store is removed
+    /// as soon as the cluster responds.</exception>
     public override Task<bool> Acquire() => Acquire(null);
 
     /// <inheritdoc cref="Acquire()"/>
@@ -65,8 +65,8 @@ public sealed class RecoverKvLease : AkkaLease
 
     /// <summary>Releases the lease. With <c>expire-on-release</c>, other owners get it only when it expires.</summary>
     /// <returns>True, also if this instance did not hold the lease. Another holder is never affected.</returns>
-    /// <exception cref="LeaseException">The outcome is unknown. The lease is no longer renewed and will expire.
-    /// </exception>
+    /// <exception cref="LeaseException">The outcome is unknown. The lease is no longer renewed, and is released as soon
+    /// as the cluster responds.</exception>
     public override Task<bool> Release() => Enqueue("release", ReleaseAsync);
 
     /// <summary>Returns whether this instance certainly holds the lease. It does not contact the nodes.</summary>
@@ -98,7 +98,7 @@ public sealed class RecoverKvLease : AkkaLease
         }
         finally
         {
-            if (_held is null) claim.Abandon();
+            if (_held is null) claim.Discard();
         }
     }
 
@@ -187,8 +187,7 @@ public sealed class RecoverKvLease : AkkaLease
                 cause);
         }
 
-        // The subclasses of NotDoneException are refusals by a node.
-        return cause is OutcomeUnknownException || cause.GetType() == typeof(NotDoneException)
+        return cause is RecoverKvException { IsUnanswered: true }
             ? new LeaseTimeoutException($"{failed} {cause.Message}", cause)
             : new LeaseException($"{failed} {cause.Message}", cause);
     }

@@ -51,8 +51,7 @@ public sealed class HeldLock : IAsyncDisposable
     internal bool IsOverdue => _waiter!.Lease.IsOverdue;
 
     /// <summary>
-    /// Releases the lock to the next waiter. A failure is not reported; the lock is then released when its lease
-    /// expires.
+    /// Releases the lock to the next waiter. During an outage it behaves like <see cref="Lease.DisposeAsync"/>.
     /// </summary>
     public ValueTask DisposeAsync() => _release?.Invoke() ?? default;
 }

@@ -60,8 +60,8 @@ public sealed class Leadership : IAsyncDisposable
         ProclaimAsync(Encoding.UTF8.GetBytes(value), cancellationToken);
 
     /// <summary>
-    /// Resigns, so that the next candidate becomes the leader. A failure is not reported; the next candidate then takes
-    /// over when the lease expires.
+    /// Resigns, so that the next candidate becomes the leader. During an outage it behaves like
+    /// <see cref="Lease.DisposeAsync"/>.
     /// </summary>
     public ValueTask DisposeAsync() => _held.DisposeAsync();
 

@@ -11,7 +11,7 @@ public sealed record LockOptions
 
     /// <summary>
     /// How long to wait while another client is the holder. Zero means not to wait. Null, the default, and
-    /// <see cref="Timeout.InfiniteTimeSpan"/> mean to wait indefinitely.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> mean to wait indefinitely, also while the cluster is down.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan? Wait

@@ -7,8 +7,6 @@ namespace RecoverKV.Client.Coordination;
 /// <summary>A client's position in a <see cref="LockQueue"/>, with the lease that it keeps alive for it.</summary>
 internal sealed class LockWaiter
 {
-    private static readonly TimeSpan MaxFarewell = TimeSpan.FromSeconds(1);
-
     private readonly RecoverKvClient _client;
     private readonly string _name;
     private volatile AccessDeniedException? _refusal;
@@ -23,33 +21,84 @@ internal sealed class LockWaiter
 
     internal Lease Lease { get; }
 
-    /// <summary>Queues up, and returns when it is this one's turn. Otherwise its key is gone in the end.</summary>
+    /// <summary>
+    /// Queues up, and returns when it is this one's turn. Otherwise its key is gone in the end. After an outage or the
+    /// loss of its place, it joins the queue again with a new lease.
+    /// </summary>
     internal static async Task<LockWaiter> TakeAsync(
         RecoverKvClient client, string name, ReadOnlyMemory<byte> value, LockOptions options, bool isElection,
         CancellationToken cancellation)
     {
-        var lease = await client.GrantLeaseAsync(options.TimeToLive, cancellationToken: cancellation)
-            .ConfigureAwait(false);
+        var queue = new NativeLockQueue(client, name, outlastsOutages: options.Wait is null);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var timer = options.Wait is { } limit ? client.Loop.CancelAfter(patience, limit) : null;
+        for (RecoverKvException? failure = null; ;)
+        {
+            try
+            {
+                // The first attempt takes a free lock however short the wait is.
+                if (failure is null) return await AttemptAsync(cancellation).ConfigureAwait(false);
+                await client.Loop.DelayAsync(Timing.MaxBackoff, patience.Token).ConfigureAwait(false);
+                if (client.IsDisposed) throw Closed(name);
+                return await AttemptAsync(patience.Token).ConfigureAwait(false);
+            }
+            catch (RecoverKvException e) when (e is LeaseUnknownException || client.IsOutage(e))
+            {
+                failure = e;
+            }
+            catch (OperationCanceledException) when (failure is not null && !cancellation.IsCancellationRequested)
+            {
+                throw failure;
+            }
+        }
+
+        async Task<LockWaiter> AttemptAsync(CancellationToken joining)
+        {
+            var waiter = await JoinAsync(client, queue, name, value, options.TimeToLive, joining).ConfigureAwait(false);
+            var ended = waiter.Lease.Ended;
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, ended);
+            var hasTurn = false;
+            try
+            {
+                _ = waiter.LoseWithKeyAsync();
+                hasTurn = await queue.TurnAsync(waiter.Token, cancellation, end.Token).ConfigureAwait(false) is not null
+                    && waiter.Lease.IsValid;
+                return hasTurn ? waiter : throw waiter.Ended();
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                throw ended.IsCancellationRequested
+                    ? waiter.Ended()
+                    : waiter.Taken(options.Wait.GetValueOrDefault(), isElection);
+            }
+            finally
+            {
+                if (!hasTurn) await waiter.LeaveAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static async Task<LockWaiter> JoinAsync(
+        RecoverKvClient client, NativeLockQueue queue, string name, ReadOnlyMemory<byte> value, TimeSpan timeToLive,
+        CancellationToken cancellation)
+    {
+        // A grant whose outcome is unknown leaves a lease without keys, which blocks nobody and expires.
+        var lease = await client.GrantLeaseAsync(timeToLive, cancellationToken: cancellation).ConfigureAwait(false);
         try
         {
-            var queue = new NativeLockQueue(client, name);
             var key = queue.KeyOf(lease.Id);
             var made = await client.Transaction()
                 .If(Condition.Absent(key))
                 .Then(Operation.Put(key, value, lease.Id))
                 .CommitAsync(cancellation).ConfigureAwait(false);
-            if (!made.Succeeded)
-                throw new NotDoneException($"Cannot join the queue: the key \"{key}\" already exists.");
-            var waiter = new LockWaiter(client, name, key, lease, made.Revision);
-            _ = waiter.LoseWithKeyAsync();
-            await waiter.TurnAsync(queue, options.Wait, isElection, cancellation).ConfigureAwait(false);
-            return lease.Ended.IsCancellationRequested ? throw waiter.Ended() : waiter;
+            return made.Succeeded
+                ? new LockWaiter(client, name, key, lease, made.Revision)
+                : throw new NotDoneException($"Cannot join the queue: the key \"{key}\" already exists.");
         }
         catch
         {
-            // Its place ends by itself, too: who gives up does not wait for a store that does not answer.
-            var end = lease.DisposeAsync().AsTask();
-            await client.Loop.WaitAsync(end, MaxFarewell, CancellationToken.None).ConfigureAwait(false);
+            // This deletes the key if the put was applied, and makes the put fail if it is still in flight.
+            await lease.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -118,46 +167,23 @@ internal sealed class LockWaiter
         new RangeQuery { Range = KeyRange.Only(Key), KeysOnly = true }, cancellationToken: cancellation);
 
     /// <summary>Gives the place up. Failures are not told: then it ends with its lease.</summary>
-    internal ValueTask LeaveAsync() => new(ClientCall.Run(RevokeAndDeleteAsync));
+    internal ValueTask LeaveAsync() => new(ClientCall.Run(() => Lease.EndAsync(DeleteAsync)));
 
-    private async Task RevokeAndDeleteAsync()
-    {
-        await Lease.DisposeAsync().ConfigureAwait(false);
-        using var end = new CancellationTokenSource();
-        using var timer = _client.Loop.CancelAfter(end, MaxFarewell);
-        try
-        {
-            // Somebody may have taken the key from its lease a moment ago.
-            if ((await FindAsync(end.Token).ConfigureAwait(false)).Items.Count > 0)
-                await _client.Transaction().If(IsOwner).Then(Operation.Delete(Key))
-                    .CommitAsync(end.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is OperationCanceledException or RecoverKvException or ObjectDisposedException)
-        {
-            // No node answers, or the client is closed.
-        }
-    }
+    // Somebody may have taken the key from its lease a moment ago.
+    private async Task<bool> DeleteAsync() =>
+        (await FindAsync(CancellationToken.None).ConfigureAwait(false)).Items.Count > 0
+        && (await _client.Transaction().If(IsOwner).Then(Operation.Delete(Key)).CommitAsync().ConfigureAwait(false))
+        .Succeeded;
 
-    private async Task TurnAsync(LockQueue queue, TimeSpan? wait, bool isElection, CancellationToken cancellation)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Lease.Ended);
-        using var timer = wait is { } limit ? _client.Loop.CancelAfter(end, limit) : null;
-        try
-        {
-            if (await queue.TurnAsync(Token, cancellation, end.Token).ConfigureAwait(false) is null) throw Ended();
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            throw Lease.Ended.IsCancellationRequested ? Ended() : Taken(wait.GetValueOrDefault(), isElection);
-        }
-    }
+    private static NotDoneException Closed(string name) =>
+        new($"Stopped waiting for \"{name}\": the client was closed.");
 
     private TakenException Taken(TimeSpan waited, bool isElection) => new(
         string.Create(CultureInfo.InvariantCulture, $"Timed out after {waited.TotalSeconds:0.###} s: ")
         + (isElection ? $"election \"{_name}\" has another leader." : $"lock \"{_name}\" is held by another client."));
 
-    private RecoverKvException Ended() => _client.IsDisposed
-        ? new NotDoneException($"Stopped waiting for \"{_name}\": the client was closed.")
+    private NotDoneException Ended() => _client.IsDisposed
+        ? Closed(_name)
         : _refusal ?? Lease.Refusal
             ?? new LeaseUnknownException($"Stopped waiting for \"{_name}\": the lease expired or the key was deleted.");
 }

@@ -7,7 +7,7 @@ namespace RecoverKV.Client.Coordination;
 
 /// <summary>A <see cref="LockQueue"/> as a client reads it. Other keys may have its prefix, such as those of a name
 /// that goes on after a slash.</summary>
-internal sealed class NativeLockQueue(RecoverKvClient client, string name)
+internal sealed class NativeLockQueue(RecoverKvClient client, string name, bool outlastsOutages)
     : LockQueue($"{name}/", remembered: int.MaxValue)
 {
     private const int Digits = 16;
@@ -34,9 +34,10 @@ internal sealed class NativeLockQueue(RecoverKvClient client, string name)
     protected override async Task<(IReadOnlyList<KeyValue> Found, long Revision)> ReadAsync(
         RangeQuery query, CancellationToken cancellation)
     {
-        var found = await client.RangeAsync(query with { Limit = 0 }, cancellationToken: cancellation)
-            .ConfigureAwait(false);
+        var found = await (outlastsOutages ? client.PersistAsync(Read, cancellation) : Read()).ConfigureAwait(false);
         return ([.. found.Items.Where(IsContender).Take((int)query.Limit)], found.Revision);
+
+        Task<RangeResult> Read() => client.RangeAsync(query with { Limit = 0 }, cancellationToken: cancellation);
     }
 
     protected override IAsyncEnumerable<WatchEvent> WatchAsync(

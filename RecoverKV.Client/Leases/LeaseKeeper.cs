@@ -57,9 +57,12 @@ internal sealed class LeaseKeeper(
     }
 
     /// <summary>Whether the whole time to live has passed without a renewal, as after the machine has slept.</summary>
-    internal bool IsOverdue(KeptLease lease)
+    internal bool IsOverdue(KeptLease lease) => TimeLeft(lease) <= 0;
+
+    /// <summary>The milliseconds until the whole time to live has passed without a renewal.</summary>
+    internal long TimeLeft(KeptLease lease)
     {
-        lock (_gate) return clock() >= lease.ExpiresAt;
+        lock (_gate) return lease.ExpiresAt - clock();
     }
 
     /// <summary>A lease is not relied on any more.</summary>

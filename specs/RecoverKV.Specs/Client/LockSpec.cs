@@ -205,7 +205,7 @@ public sealed class LockSpec
     }
 
     [Fact]
-    public async Task Who_loses_his_lease_while_he_waits_does_not_get_the_lock()
+    public async Task A_waiter_that_loses_its_lease_joins_the_queue_again()
     {
         await using var cluster = new FakeCluster();
         await using var client = await cluster.ConnectAsync();
@@ -214,7 +214,11 @@ public sealed class LockSpec
         await WatchesAsync(cluster, 3);
         cluster.EndLease((await client.ListLeasesAsync())[1].Lease);
 
-        await Assert.ThrowsAsync<LeaseUnknownException>(() => waiting);
+        await WatchesAsync(cluster, 5);
+        Assert.False(waiting.IsCompleted);
+        await held.DisposeAsync();
+        await using var next = await waiting;
+        Assert.Equal(next.Key, Assert.Single((await client.RangeAsync(new RangeQuery())).Items).Key.ToString());
     }
 
     [Fact]

@@ -178,7 +178,8 @@ internal static class StarvedApplication
         Task[] calls =
         [
             impatient.PutAsync("a", "4"), impatient.IncrementAsync("a"), impatient.RangeAsync(new RangeQuery()),
-            impatient.KeepAliveAsync(1), impatient.LockAsync("lock"), impatient.CheckpointAsync("n1"),
+            impatient.KeepAliveAsync(1), impatient.CheckpointAsync("n1"),
+            impatient.LockAsync("lock", new LockOptions { Wait = TimeSpan.FromSeconds(1) }),
             impatient.ScanAsync().GetAsyncEnumerator().MoveNextAsync().AsTask(),
         ];
         Assert.All(calls, Fails<RecoverKvException>);
