@@ -85,6 +85,52 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
         Message = "The application failed to apply a change of the configuration under {Prefix}.")]
     public static partial void ReloadCallbackFailed(ILogger logger, Exception exception, Key prefix);
 
+    [LoggerMessage(
+        EventId = 11, EventName = "Campaigning", Level = LogLevel.Information,
+        Message = "Campaigning in the election {Election}.")]
+    public static partial void Campaigning(ILogger logger, string election);
+
+    [LoggerMessage(
+        EventId = 12, EventName = "Elected", Level = LogLevel.Information,
+        Message = "Leading the election {Election} with the fencing token {Token}.")]
+    public static partial void Elected(ILogger logger, string election, long token);
+
+    [LoggerMessage(
+        EventId = 13, EventName = "LeadershipLost", Level = LogLevel.Warning,
+        Message = "Lost the leadership of {Election}: the lease was revoked or not renewed, or the key was deleted.")]
+    public static partial void LeadershipLost(ILogger logger, string election);
+
+    [LoggerMessage(
+        EventId = 14, EventName = "WorkFailed",
+        Message = "The work of the leader of {Election} failed.")]
+    public static partial void WorkFailed(ILogger logger, LogLevel level, Exception exception, string election);
+
+    [LoggerMessage(
+        EventId = 15, EventName = "WorkNotStopping", Level = LogLevel.Warning,
+        Message = "The work of the leader of {Election} was cancelled but still runs. Waiting for it to end.")]
+    public static partial void WorkNotStopping(ILogger logger, string election);
+
+    [LoggerMessage(
+        EventId = 16, EventName = "WorkEnded", Level = LogLevel.Information,
+        Message = "The work of the leader of {Election} has ended. Resigning.")]
+    public static partial void WorkEnded(ILogger logger, string election);
+
+    [LoggerMessage(
+        EventId = 17, EventName = "Registered", Level = LogLevel.Information,
+        Message = "Registered the key {Key} with the lease {Lease}.")]
+    public static partial void Registered(ILogger logger, string key, long lease);
+
+    [LoggerMessage(
+        EventId = 18, EventName = "RegistrationLost", Level = LogLevel.Warning,
+        Message = "Lost the registration of {Key}: {Reason}.")]
+    public static partial void RegistrationLost(ILogger logger, string key, string reason);
+
+    [LoggerMessage(
+        EventId = 19, EventName = "RecipeInterrupted",
+        Message = "The {Recipe} {Name} failed and will be retried. {Reason}")]
+    public static partial void RecipeInterrupted(
+        ILogger logger, LogLevel level, string recipe, string name, string reason);
+
     [LoggerMessage(20, LogLevel.Information, "The view of {Prefix} has loaded revision {Revision}.")]
     public static partial void ViewLoaded(ILogger logger, string prefix, long revision);
 
