@@ -1,0 +1,1 @@
+Fleet.FleetApp.Create(args).Run();
