@@ -4,11 +4,8 @@ using RecoverKV.Client.Coordination;
 namespace RecoverKV.Client.Extensions;
 
 // The members of IRecoverKvClient. Each one forwards to the connected client.
-internal sealed partial class LazyClient : IConnectingClient
+internal sealed partial class LazyClient
 {
-    public Task<RecoverKvClient> ConnectedAsync(CancellationToken cancellation) =>
-        CallAsync<RecoverKvClient>(Task.FromResult, cancellation);
-
     public Task<GetResult> GetAsync(
         Key key, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default) =>

@@ -9,7 +9,7 @@ namespace RecoverKV.Client.Extensions;
 /// A client that exists before its cluster is reachable. It connects in the background, and calls wait for that. It
 /// connects again if another cluster takes over the addresses. Thread-safe.
 /// </summary>
-internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, IDisposable
+internal sealed partial class LazyClient : IRecoverKvClient, IConnectingClient, IAsyncDisposable, IDisposable
 {
     private readonly ClientSource _source;
     private readonly EventLoopTime _time = new(new EventLoop());
@@ -38,7 +38,7 @@ internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, I
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>The client of the present cluster, for calls that pass revisions to each other.</summary>
-    internal Task<RecoverKvClient> PinAsync(CancellationToken cancellation) => CallAsync(Task.FromResult, cancellation);
+    public Task<RecoverKvClient> PinAsync(CancellationToken cancellation) => CallAsync(Task.FromResult, cancellation);
 
     private RecoverKvClient? Connected
     {

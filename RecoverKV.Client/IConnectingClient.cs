@@ -4,5 +4,5 @@ namespace RecoverKV.Client;
 internal interface IConnectingClient
 {
     /// <summary>Waits for the connected client as long as a call would.</summary>
-    Task<RecoverKvClient> ConnectedAsync(CancellationToken cancellation);
+    Task<RecoverKvClient> PinAsync(CancellationToken cancellation);
 }

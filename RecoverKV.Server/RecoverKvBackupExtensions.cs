@@ -36,7 +36,7 @@ public static class RecoverKvBackupExtensions
         var connected = client switch
         {
             RecoverKvClient direct => direct,
-            IConnectingClient injected => await injected.ConnectedAsync(cancellation),
+            IConnectingClient injected => await injected.PinAsync(cancellation),
             _ => throw new NotSupportedException("A backup needs a client from ConnectAsync or AddRecoverKv."),
         };
         try
