@@ -118,11 +118,12 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         // The nodes may now belong to another cluster, with lower revisions.
         lock (_gate) _revision = 0;
         var range = KeyRange.Prefix(_prefix);
-        var snapshot = await _client.RangeAsync(new() { Range = range }, cancellationToken: end).ConfigureAwait(false);
+        var client = await _client.PinAsync(end).ConfigureAwait(false);
+        var snapshot = await client.RangeAsync(new() { Range = range }, cancellationToken: end).ConfigureAwait(false);
         var values = ValuesOf(snapshot);
         Publish(values, snapshot.Revision);
         _firstRead.TrySetResult(null);
-        var changes = _client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
+        var changes = client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
         await foreach (var change in changes.ConfigureAwait(false))
         {
             if (change.Text is { } text) values[change.Key] = text;

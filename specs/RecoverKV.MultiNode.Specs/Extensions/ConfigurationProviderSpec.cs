@@ -93,6 +93,38 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
     }
 
     [Fact]
+    public async Task A_cluster_that_takes_over_between_the_read_and_the_watch_is_read_again()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, tls: false);
+        var only = cluster.Nodes[0];
+        await PutAsync("old");
+        await only.CrashAsync();
+        using var configuration = Load(only.Endpoint, "c/", optional: true, TimeSpan.FromSeconds(1));
+        var replaced = new TaskCompletionSource();
+        using var subscription = ChangeToken.OnChange(
+            ((IConfiguration)configuration).GetReloadToken, () => replaced.Task.Wait(TestCluster.Timeout));
+        await cluster.StartAsync(only);
+        await Poll.UntilAsync(() => configuration["k"] == "old");
+
+        await only.CrashAsync();
+        Directory.Delete(only.Data, recursive: true);
+        await cluster.StartAsync(only);
+        await PutAsync("new");
+        // An idle client asks for the cluster's id once a second.
+        await Task.Delay(2 * Timing.IdleSweep);
+        replaced.SetResult();
+
+        await Poll.UntilAsync(() => configuration["k"] == "new");
+
+        async Task PutAsync(string value)
+        {
+            await using var client = await RecoverKvClient.ConnectAsync(
+                only.Endpoint, new() { Deadline = TestCluster.Timeout });
+            await client.PutAsync("c/k", value);
+        }
+    }
+
+    [Fact]
     public async Task A_required_source_fails_with_the_cause_while_the_cluster_is_down()
     {
         await using var cluster = TestCluster.Of(["n1"], "");
