@@ -170,7 +170,7 @@ public sealed class LiveViewSpec(OneNode node) : IClassFixture<OneNode>, IDispos
         await view.WaitAsync((await client.PutAsync("a", "1")).Revision, Limit);
 
         await cluster.Client.DeleteSpaceAsync("shop", "shop");
-        await _log.ExpectAsync("Warning View", "\"shop\"");
+        await _log.ExpectAsync("Warning ViewStale", "there is no key space");
         Assert.False(view.IsCurrent);
         await cluster.Client.UndoSpaceAsync("shop");
         await Poll.UntilAsync(() => view.IsCurrent);
