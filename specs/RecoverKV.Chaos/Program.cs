@@ -9,6 +9,7 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Membership;
+using RecoverKV.Chaos.Recipes;
 using RecoverKV.Chaos.Size;
 using RecoverKV.Chaos.Spaces;
 using RecoverKV.Simulation;
@@ -59,6 +60,7 @@ internal static partial class Program
             ("watch", WatchProcess.RunAsync), ("watch-keys", WatcherProcess.RunAsync),
             ("hold-leases", LeaseProcess.RunAsync), ("hold-lock", LockProcess.RunAsync),
             ("watch-etcd", EtcdWatcherProcess.RunAsync), ("probe", NodeProbe.RunAsync),
+            ("use-recipes", RecipesProcess.RunAsync),
         })
         {
             var companion = new Command(name) { Contact };
@@ -79,6 +81,12 @@ internal static partial class Program
         };
         locks.SetAction((o, end) => RunAsync(o, ChaosOptions.OfLocks(o.GetValue(Contenders)), end));
         root.Add(locks);
+        var recipes = new Command("recipes", "Applications with a leader's job, a live view and a registration.")
+        {
+            Minutes, Seed, Port,
+        };
+        recipes.SetAction(RecipesAsync);
+        root.Add(recipes);
         var spaces = new Command("spaces", "Key spaces under faults and the operator's procedures.")
         {
             Minutes, Seed, Steps, Archive, NetworkOwner,
@@ -197,6 +205,21 @@ internal static partial class Program
         {
             var run = new WatchersRun(TimeSpan.FromSeconds(parsed.GetValue(Stop)), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
+            return Report(text, violations);
+        }
+        catch (ChaosException e)
+        {
+            return Wrong(e.Message);
+        }
+    }
+
+    private static async Task<int> RecipesAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        try
+        {
+            var (text, violations) = await RecipesRun.RunAsync(
+                TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Port),
+                Console.Out, cancellation);
             return Report(text, violations);
         }
         catch (ChaosException e)
