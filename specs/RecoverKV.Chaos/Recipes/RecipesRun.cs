@@ -117,7 +117,9 @@ internal sealed class RecipesRun(ChaosCluster cluster, RecoverKvClient client, R
     private async Task RecoverAsync()
     {
         if (await cluster.WaitAsync(cluster.IsWell, Timeout) is null)
-            throw new ChaosException("the cluster did not recover");
+            throw new ChaosException(cluster.Nodes.FirstOrDefault(node => node.OwnExit is not null) is { } ended
+                ? $"{ended.Name} ended by itself with exit code {ended.OwnExit}"
+                : "the cluster did not recover");
         var since = (await client.RangeAsync(s_range)).Revision;
         string? missing = null;
         if (!await Poll.TryUntilAsync(async () => (missing = await FindMissingAsync(since)) is null, Timeout))
