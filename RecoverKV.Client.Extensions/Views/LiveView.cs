@@ -163,7 +163,9 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
     private void LogOutage()
     {
         if (Snapshot is not { } snapshot || _end.IsCancellationRequested) return;
-        var outage = IsCurrent ? null : (_state.Source as RecoverKvClient)?.WhyNoNodeIsReachable ?? "";
+        var outage = IsCurrent
+            ? null
+            : (_state.Source as RecoverKvClient)?.WhyNoNodeIsReachable ?? "It waits for a node to send the changes.";
         if (Interlocked.Exchange(ref _loggedOutage, outage) == outage) return;
         if (outage is null) ClusterLog.ViewCurrent(_logger, _name, snapshot.Revision);
         else ClusterLog.ViewStale(_logger, _name, snapshot.Revision, outage);
