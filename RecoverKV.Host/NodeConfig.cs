@@ -5,28 +5,30 @@ using RecoverKV.Host.Native;
 
 namespace RecoverKV.Host;
 
-/// <summary>Reads a node's settings from its file and the command line.</summary>
+/// <summary>Reads a node's settings from its file and the command line. With <c>report</c>, reading continues
+/// after an invalid setting; see <see cref="NodeSettings.LoadOn"/>.</summary>
 internal static partial class NodeConfig
 {
     /// <summary>The file, with settings of the form KEY=VALUE above it.</summary>
     /// <exception cref="UsageException">A setting has another form.</exception>
     /// <exception cref="InvalidSettingsException">The file cannot be read, or something is wrong in them, and
     /// what.</exception>
-    public static NodeSettings Load(string file, IReadOnlyList<string> settings) =>
-        Load(file, HoconFile.Read(HomePath.Expand(file).Path), settings);
+    public static NodeSettings Load(string file, IReadOnlyList<string> settings, Action<Exception>? report = null) =>
+        Load(file, HoconFile.Read(HomePath.Expand(file).Path), settings, report);
 
     /// <summary>The same for a file on standard input.</summary>
-    public static NodeSettings Load(Stream input, IReadOnlyList<string> settings)
+    public static NodeSettings Load(Stream input, IReadOnlyList<string> settings, Action<Exception>? report = null)
     {
         const string name = "standard input";
-        return Load(name, HoconFile.Read(input, name), settings);
+        return Load(name, HoconFile.Read(input, name), settings, report);
     }
 
-    private static NodeSettings Load(string file, string text, IReadOnlyList<string> settings)
+    private static NodeSettings Load(
+        string file, string text, IReadOnlyList<string> settings, Action<Exception>? report)
     {
         try
         {
-            return Of(text, settings);
+            return Of(text, settings, report: report);
         }
         catch (InvalidSettingsException e)
         {
@@ -38,13 +40,14 @@ internal static partial class NodeConfig
     /// <exception cref="UsageException">A setting has another form.</exception>
     /// <exception cref="InvalidSettingsException">Something is wrong in them, and what.</exception>
     public static NodeSettings Of(
-        string text, IReadOnlyList<string> settings, Func<string, string?>? environment = null)
+        string text, IReadOnlyList<string> settings, Func<string, string?>? environment = null,
+        Action<Exception>? report = null)
     {
         var config = NodeSettings.Parse(text, environment);
-        MisplacedSettings.Refuse(text, config);
+        MisplacedSettings.Refuse(text, config, report);
         foreach (var setting in settings) config = ParseSetting(setting, environment).WithFallback(config);
-        var loaded = NodeSettings.Load(config);
-        NamedTypes.Check(loaded.AkkaOverrides);
+        var loaded = NodeSettings.LoadOn(MemoryBudget.Machine, config, report);
+        NamedTypes.Check(loaded.AkkaOverrides, report);
         return loaded;
     }
 

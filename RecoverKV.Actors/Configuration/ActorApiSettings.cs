@@ -47,8 +47,9 @@ internal sealed record ActorApiSettings
         var host = read.Host("actors.host");
         var publicHost = read.Host("actors.public-host", orEmpty: true);
         if (IsWildcard(publicHost))
-            throw InvalidSettingsException.Expected(
-                "recoverkv.actors.public-host", SettingsReader.Quote(publicHost), "a host that clients can connect to");
+            read.Refuse(InvalidSettingsException.Expected(
+                "recoverkv.actors.public-host", SettingsReader.Quote(publicHost),
+                "a host that clients can connect to"));
         return new ActorApiSettings
         {
             Enabled = enabled,

@@ -17,8 +17,10 @@ internal sealed record ArchiveSettings(ArchiveLocation Location, string? KeyFile
         var retention = read.DurationOrUnlimited("archive.retention", mostHours: 10 * 366 * 24);
         var s3 = new S3Options
         {
-            Endpoint = S3Options.ParseEndpoint(read.Text("archive.s3.endpoint"), "recoverkv.archive.s3.endpoint"),
-            Region = S3Options.ParseRegion(read.Text("archive.s3.region"), "recoverkv.archive.s3.region"),
+            Endpoint = read.Try(
+                () => S3Options.ParseEndpoint(read.Text("archive.s3.endpoint"), "recoverkv.archive.s3.endpoint"), null),
+            Region = read.Try(
+                () => S3Options.ParseRegion(read.Text("archive.s3.region"), "recoverkv.archive.s3.region"), null),
             UsesPathStyle = read.IsAuto("archive.s3.path-style")
                 ? null
                 : read.Choice("archive.s3.path-style", SettingsReader.OnOff),
@@ -27,17 +29,17 @@ internal sealed record ArchiveSettings(ArchiveLocation Location, string? KeyFile
         };
         if (url.Length == 0) return null;
         var location = ArchiveLocation.Parse(url, "recoverkv.archive.url", s3);
-        if (location.Bucket is null && IsWithin(location.Path, data))
-            throw InvalidSettingsException.Expected(
-                "recoverkv.archive.url", SettingsReader.Quote(url), "a directory outside recoverkv.data");
+        if (location.Bucket is null && data.Length > 0 && IsWithin(location.Path, data))
+            read.Refuse(InvalidSettingsException.Expected(
+                "recoverkv.archive.url", SettingsReader.Quote(url), "a directory outside recoverkv.data"));
         if (isEncrypted && keyFile.Length == 0)
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 "recoverkv.archive.key-file", "", "a file from `recoverkv archive keygen`",
                 "The archive holds all data and the password hashes. To store it without a key, set "
-                + "recoverkv.archive.encryption = off.");
+                + "recoverkv.archive.encryption = off."));
         if (!isEncrypted && keyFile.Length > 0)
-            throw InvalidSettingsException.Of(
-                "recoverkv.archive.encryption", "off", "remove either this setting or recoverkv.archive.key-file");
+            read.Refuse(InvalidSettingsException.Of(
+                "recoverkv.archive.encryption", "off", "remove either this setting or recoverkv.archive.key-file"));
         return new ArchiveSettings(location, isEncrypted ? keyFile : null, interval, retention);
     }
 

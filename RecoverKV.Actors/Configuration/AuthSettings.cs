@@ -16,9 +16,9 @@ internal sealed record AuthSettings(TimeSpan TokenLifetime, bool AllowsPasswords
     {
         var root = read.User("auth.initial-root");
         if (root.Length > 0 && !(TlsSettings.IsGiven(read) && read.Choice("tls.mode", SettingsReader.OnOff)))
-            throw InvalidSettingsException.Of(
+            read.Refuse(InvalidSettingsException.Of(
                 SettingsReader.Full("auth.initial-root"), SettingsReader.Quote(root),
-                "it needs recoverkv.tls.mode = on, because this user has no password and is known by its certificate");
+                "it needs recoverkv.tls.mode = on, because this user has no password and is known by its certificate"));
         return new AuthSettings(
             read.Duration("auth.token-ttl", mostHours: 24),
             read.Choice("auth.passwords-without-tls", SettingsReader.OnOff))

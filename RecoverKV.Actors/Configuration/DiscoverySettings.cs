@@ -21,18 +21,20 @@ internal sealed record DiscoverySettings(
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     internal static DiscoverySettings Read(SettingsReader read, Member self, Config config)
     {
-        var method = ReadMethod(read, config);
+        var method = read.Try(() => ReadMethod(read, config), List);
+        if (method == List && read.Text("discovery.service").Length > 0)
+            read.Refuse(InvalidSettingsException.Expected(
+                "recoverkv.discovery.method", List, $"{Dns} or {Kubernetes}, because discovery.service is set"));
         var service = method switch
         {
-            List => read.Text("discovery.service").Length == 0 ? "" : throw InvalidSettingsException.Expected(
-                "recoverkv.discovery.method", List, $"{Dns} or {Kubernetes}, because discovery.service is set"),
+            List => "",
             Dns => read.Host("discovery.service"),
             Kubernetes => read.RequiredText("discovery.service", "a label selector, such as \"app=recoverkv\""),
             _ => read.RequiredText("discovery.service", "the name of the service"),
         };
         var port = read.Int("discovery.port", 0, 65535);
         return new DiscoverySettings(
-            method, service, port > 0 ? port : self.Port, ReadUrl(read),
+            method, service, port > 0 ? port : self.Port, read.Try(() => ReadUrl(read), null),
             read.Text("discovery.kubernetes.namespace"), read.FullPath("discovery.kubernetes.credentials"));
     }
 

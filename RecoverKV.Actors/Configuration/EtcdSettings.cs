@@ -67,9 +67,9 @@ internal sealed record EtcdSettings
         var enabled = read.Choice("etcd.enabled", SettingsReader.OnOff);
         var host = read.Host("etcd.host");
         var port = read.Int("etcd.port", 1, 65535);
-        var own = TlsSettings.ReadForEtcd(read);
-        var hasCertificate = nodeHasTls || own is not null;
-        var listen = ReadUrls(read, "etcd.listen", hasCertificate, []);
+        var own = read.Try(() => TlsSettings.ReadForEtcd(read), null);
+        var hasCertificate = nodeHasTls || read.Text("etcd.certificate").Length > 0;
+        var listen = read.Try(() => ReadUrls(read, "etcd.listen", hasCertificate, []), [new("localhost", 0, false)]);
         var reachable = enabled && !Hosts.IsLoopback(host) ? host : null;
         if (listen is [])
             listen = [new(host, port, FrontTls.Read(read, "etcd", "The etcd API", hasCertificate, reachable))];
@@ -80,13 +80,13 @@ internal sealed record EtcdSettings
         {
             Enabled = enabled,
             Listen = listen,
-            MetricsListen = ReadUrls(read, "etcd.metrics-listen", hasCertificate, listen),
+            MetricsListen = read.Try(() => ReadUrls(read, "etcd.metrics-listen", hasCertificate, listen), []),
             OwnTls = own,
             HasCertificateUsers = read.Choice("etcd.certificate-users", SettingsReader.OnOff),
             StatusNeedsLogin = read.Choice("etcd.status-needs-login", SettingsReader.OnOff),
             Advertised = advertised.Count > 0 ? advertised : [.. members.Select(member => member with { Port = port })],
             IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
-            Version = ReadVersion(read),
+            Version = read.Try(() => ReadVersion(read), new Version()),
             HasEtcdSnapshots = read.Choice(
                 "etcd.snapshot-format", new Dictionary<string, bool> { ["etcd"] = true, ["recoverkv"] = false }),
             SpaceDomain = read.Host("etcd.space-domain", orEmpty: true).TrimEnd('.').ToLowerInvariant(),

@@ -9,7 +9,11 @@ internal static class FrontTls
     /// <param name="name">What the port serves, for messages.</param>
     /// <param name="nodeHasTls">Whether the node's own port uses TLS.</param>
     /// <param name="reachableHost">The host that it listens on if other machines can reach it; otherwise null.</param>
-    public static bool Read(SettingsReader read, string block, string name, bool nodeHasTls, string? reachableHost)
+    public static bool Read(
+        SettingsReader read, string block, string name, bool nodeHasTls, string? reachableHost) =>
+        read.Try(() => Decide(read, block, name, nodeHasTls, reachableHost), false);
+
+    private static bool Decide(SettingsReader read, string block, string name, bool nodeHasTls, string? reachableHost)
     {
         var path = $"recoverkv.{block}.tls";
         if (read.Text($"{block}.tls").Length == 0)

@@ -43,10 +43,10 @@ public sealed record GrpcSettings
         var isBeyond = read.Choice("grpc.enabled", SettingsReader.OnOff) && !Hosts.IsLoopback(read.Host("grpc.host"));
         if (read.Text("grpc.tls").Length > 0) return FrontTls.Read(read, "grpc", "The gRPC endpoint", nodeHasIt, null);
         if (isBeyond && !TlsSettings.IsGiven(read))
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 path, "", "on or off",
                 $"The gRPC endpoint listens on {read.Host("grpc.host")}, which other machines can reach. Set it to on "
-                + "(together with recoverkv.tls.mode = on), or to off to accept unencrypted traffic.");
+                + "(together with recoverkv.tls.mode = on), or to off to accept unencrypted traffic."));
         // The other ports refuse this, but released configurations must keep starting.
         if (isBeyond && !nodeHasIt)
             read.Warn(
@@ -64,8 +64,8 @@ public sealed record GrpcSettings
         foreach (var server in read.Members("grpc.servers", right, entry))
         {
             if (servers.Any(server.IsWhere))
-                throw InvalidSettingsException.Expected(
-                    path, $"{server.Host}:{server.Port} twice", "unique addresses");
+                read.Refuse(InvalidSettingsException.Expected(
+                    path, $"{server.Host}:{server.Port} twice", "unique addresses"));
             servers.Add(server);
         }
 

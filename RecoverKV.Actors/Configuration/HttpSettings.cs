@@ -67,7 +67,8 @@ internal sealed record HttpSettings
                 read, "http", "The HTTP port", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("http.port-in-use", SettingsReader.FailWarn),
             Console = read.Choice("http.console", Accesses),
-            AllowedHosts = [.. read.List("http.allowed-hosts", "a list of host names").Select(AllowedHost)],
+            AllowedHosts = read.Try(
+                () => read.List("http.allowed-hosts", "a list of host names").Select(AllowedHost).ToList(), []),
             MetricsClients = [.. read.List("http.metrics-clients", "a list of certificate names")],
         };
     }

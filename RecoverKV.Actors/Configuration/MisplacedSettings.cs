@@ -13,11 +13,13 @@ internal static class MisplacedSettings
 
     /// <param name="text">The text of the file.</param>
     /// <param name="config">The parsed text.</param>
+    /// <param name="report">Receives each problem. Without it, the first is thrown.</param>
     /// <exception cref="InvalidSettingsException">A setting is misplaced, and no substitution uses it.</exception>
-    public static void Refuse(string text, Config config)
+    public static void Refuse(string text, Config config, Action<InvalidSettingsException>? report = null)
     {
         var outside = Children(config.Root).Where(c => c.Key != Root).SelectMany(c => Leaves(c.Value, c.Key)).ToList();
         if (outside.Count == 0) return;
+        report ??= static problem => throw problem;
         var settings = Leaves(NodeSettings.Reference.GetValue(Root), Root).ToList();
         var sources = HoconShape.Substitutions(text).Select(s => s.Target).ToList();
         foreach (var path in outside)
@@ -26,9 +28,9 @@ internal static class MisplacedSettings
             var setting = $"{Root}.{Without($"{Root}.", Without("akka.", path))}";
             if (settings.Exists(s => HoconReferences.Holds(setting, s))
                 && !sources.Exists(s => HoconReferences.Holds(s, path) || HoconReferences.Holds(path, s)))
-                throw new InvalidSettingsException(
+                report(new InvalidSettingsException(
                     $"{path} is outside the {Root} block, where it has no effect. Move it into {Root} {{ }}, or write "
-                    + $"it as {setting}, without quotes, at the top level.");
+                    + $"it as {setting}, without quotes, at the top level."));
         }
     }
 

@@ -36,6 +36,9 @@ public sealed partial record NodeSettings
 
     private const long MaxBuffer = 64L * 1024 * 1024 * 1024;
 
+    /// <summary>Stands for <see cref="Self"/> in a check of settings that do not say which node this is.</summary>
+    internal static readonly Member Unknown = new(new NodeId("unknown"), "localhost", 0);
+
     /// <summary>This node, as the others reach it.</summary>
     public required Member Self { get; init; }
 
@@ -187,22 +190,25 @@ public sealed partial record NodeSettings
     /// <exception cref="InvalidSettingsException">One of them is missing, unknown or makes no sense.</exception>
     public static NodeSettings Load(Config config) => LoadOn(MemoryBudget.Machine, config);
 
-    /// <summary>Checks the settings for a machine with this much memory.</summary>
-    internal static NodeSettings LoadOn(long machine, Config config)
+    /// <summary>Checks the settings for a machine with this much memory. If <paramref name="report"/> has received a
+    /// problem, the result has substitutes, and is only good for finding further problems.</summary>
+    internal static NodeSettings LoadOn(long machine, Config config, Action<InvalidSettingsException>? report = null)
     {
-        var read = new SettingsReader(config, Reference);
+        var read = new SettingsReader(config, Reference, report);
         var listed = ReadMembers(read);
-        var self = ReadSelf(read, listed);
+        var self = read.Try(() => ReadSelf(read, listed), Unknown);
         var pool = PoolSettings.Read(read, self, listed, config);
         listed = listed.ConvertAll(m => m.Node == self.Node ? self : m);
         List<Member> members = pool.IsJoining ? [self] : listed;
         var bindHost = read.Host("bind.host", orEmpty: true);
         var bindPort = read.Int("bind.port", 0, 65535);
         if (bindHost.Length == 0) bindHost = self.Host;
-        var data = ReadData(read);
-        var tls = TlsSettings.Read(read, self.Node.Name, bindHost);
+        var data = read.Try(() => ReadData(read), "");
+        var tls = TlsSettings.Read(read, bindHost);
+        if (tls.On && self != Unknown) read.Try(() => tls.Load(self.Node.Name), null);
         var frameSize = (int)read.Size("frame-size", ClientLimits.FrameBytesLeast, ClientLimits.FrameBytesMost);
-        var (limits, smallLimits) = SizeLimits.Read(read, frameSize);
+        var (limits, smallLimits) =
+            read.Try(() => SizeLimits.Read(read, frameSize), (SizeLimits.Default, SizeLimits.Default));
         var sharers = members.Count(m => m.Host == self.Host);
         var memory = MemoryBudget.Read(read, machine, sharers, frameSize);
         var quota = QuotaSettings.Read(read, sharers, memory);
@@ -228,7 +234,7 @@ public sealed partial record NodeSettings
             }),
             Chaos = read.Choice("chaos", SettingsReader.OnOff),
             ChaosSecret = read.Text("chaos-secret"),
-            Secret = ReadSecret(read, self, pool, tls.On),
+            Secret = read.Try(() => ReadSecret(read, self, pool, tls.On), "invalid"),
             Pool = pool,
             Tls = tls,
             Grpc = GrpcSettings.Read(read, members, tls.On),
@@ -237,7 +243,7 @@ public sealed partial record NodeSettings
             Http = HttpSettings.Read(read, tls.On),
             Auth = AuthSettings.Read(read),
             Otlp = OtlpSettings.Read(read),
-            Archive = ArchiveSettings.Read(read, data),
+            Archive = read.Try(() => ArchiveSettings.Read(read, data), null),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             LogFormat = read.Choice(
@@ -347,6 +353,9 @@ public sealed partial record NodeSettings
     {
         var address = read.Text("address");
         var node = read.RequiredText("node", address.Length == 0 ? "this node's id from recoverkv.members" : "an id");
+        // Its own entry may be the invalid one.
+        if (read.IsRefused("recoverkv.members") && address.Length == 0)
+            return members.Find(m => m.Node.Name == node) ?? Unknown;
         if (address.Length == 0)
             return members.Find(m => m.Node.Name == node) ?? throw InvalidSettingsException.Expected(
                 "recoverkv.node", SettingsReader.Quote(node),
@@ -374,22 +383,22 @@ public sealed partial record NodeSettings
         foreach (var member in read.Members("members", right, entry))
         {
             if (members.Any(m => m.Node == member.Node))
-                throw InvalidSettingsException.Expected(
-                    path, $"{member.Node} twice", "unique ids");
-            if (members.FirstOrDefault(member.IsWhere) is { } other)
-                throw InvalidSettingsException.Expected(
+                read.Refuse(InvalidSettingsException.Expected(
+                    path, $"{member.Node} twice", "unique ids"));
+            else if (members.FirstOrDefault(member.IsWhere) is { } other)
+                read.Refuse(InvalidSettingsException.Expected(
                     path, $"{member.Host}:{member.Port} twice",
-                    $"different addresses for {other.Node} and {member.Node}");
-            members.Add(member);
+                    $"different addresses for {other.Node} and {member.Node}"));
+            else members.Add(member);
         }
 
         var count = $"1 to {RosterEditor.MaxNodes} nodes (3 or 5 are recommended)";
         if (members.Count == 0 && read.Text("address").Length == 0)
-            throw InvalidSettingsException.Expected(
-                path, "0", count, "A node that joins a running cluster sets recoverkv.address instead.");
-        return members.Count <= RosterEditor.MaxNodes
-            ? members
-            : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
+            read.Refuse(InvalidSettingsException.Expected(
+                path, "0", count, "A node that joins a running cluster sets recoverkv.address instead."));
+        if (members.Count > RosterEditor.MaxNodes)
+            read.Refuse(InvalidSettingsException.Expected(path, $"{members.Count}", count));
+        return members;
     }
 
     // The settings for the long times keep their meaning for those who have set them.
@@ -450,22 +459,22 @@ public sealed partial record NodeSettings
             AnswerBytes = frameSize / 2,
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),
         };
-        CheckDurations(options);
+        CheckDurations(read, options);
         FailOverWarnings.Add(read, options);
         return options;
     }
 
-    private static void CheckDurations(ProtocolOptions options)
+    private static void CheckDurations(SettingsReader read, ProtocolOptions options)
     {
         if (options.Lease < options.HeartbeatInterval * 3)
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 "recoverkv.lease", SettingsReader.ShowDuration(options.Lease),
                 "at least 3 times recoverkv.heartbeat-interval "
-                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})");
+                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})"));
         if (options.SilenceLimit < options.HeartbeatInterval * 2)
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 "recoverkv.silence-limit", SettingsReader.ShowDuration(options.SilenceLimit),
                 "at least twice recoverkv.heartbeat-interval "
-                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})");
+                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})"));
     }
 }

@@ -12,7 +12,8 @@ internal sealed record OtlpSettings(Uri? Endpoint, bool UsesGrpc, TimeSpan Inter
     internal static OtlpSettings Read(SettingsReader read)
     {
         var usesGrpc = read.Choice("otlp.protocol", Protocols);
-        return new OtlpSettings(ReadEndpoint(read, usesGrpc), usesGrpc, read.Duration("otlp.interval"));
+        return new OtlpSettings(
+            read.Try(() => ReadEndpoint(read, usesGrpc), null), usesGrpc, read.Duration("otlp.interval"));
     }
 
     private static Uri? ReadEndpoint(SettingsReader read, bool usesGrpc)

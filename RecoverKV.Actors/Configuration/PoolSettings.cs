@@ -46,7 +46,8 @@ internal sealed record PoolSettings
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     internal static PoolSettings Read(SettingsReader read, Member self, IReadOnlyList<Member> members, Config config)
     {
-        var join = read.List("join", "a list of \"host:port\"").Select(text => Address("join", text)).ToList();
+        var join = read.List("join", "a list of \"host:port\"")
+            .Select(text => read.Try(() => Address("join", text), new ContactPoint("localhost", 0))).ToList();
         var isSpare = read.Choice("spare", SettingsReader.OnOff);
         var others = members.Where(m => m.Node != self.Node).Select(m => new ContactPoint(m.Host, m.Port));
         var settings = new PoolSettings
@@ -55,7 +56,7 @@ internal sealed record PoolSettings
             IsSpare = isSpare,
             IsObserver = read.Choice("observer", SettingsReader.OnOff),
             Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
-            Zone = ReadZone(read),
+            Zone = read.Try(() => ReadZone(read), ""),
             MaxReplicas = read.Int("max-replicas", 0, 100_000),
             MemoryFactor = read.Number("overbook.memory", 1, 100),
             DiskFactor = read.Number("overbook.disk", 1, 100),
@@ -64,18 +65,18 @@ internal sealed record PoolSettings
             KeepDeleted = DurationOrOff(read, "keep-deleted"),
         };
         if (join.Count > 0 && settings.Contacts.Count == 0)
-            throw InvalidSettingsException.Expected(
-                "recoverkv.join", "this node's own address", "the address of a node of the running cluster");
+            read.Refuse(InvalidSettingsException.Expected(
+                "recoverkv.join", "this node's own address", "the address of a node of the running cluster"));
         if (isSpare && !settings.HasContacts)
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 "recoverkv.join", "", "the address of a node of the running cluster",
-                "A spare finds its cluster through recoverkv.join (--join) or recoverkv.discovery.");
+                "A spare finds its cluster through recoverkv.join (--join) or recoverkv.discovery."));
         if (settings.IsObserver && (isSpare || !settings.IsJoining))
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 "recoverkv.observer", "on", "off",
                 isSpare
                     ? "A spare (--spare) cannot be an observer."
-                    : "An observer joins a running cluster (--join), but recoverkv.members lists this node.");
+                    : "An observer joins a running cluster (--join), but recoverkv.members lists this node."));
         return settings;
     }
 

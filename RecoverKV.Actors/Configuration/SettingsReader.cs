@@ -30,17 +30,22 @@ internal sealed class SettingsReader
 
     private readonly Config _given;
     private readonly Config _config;
+    private readonly Config _reference;
     private readonly List<string> _warnings = [];
+    private readonly List<string> _refused = [];
+    private readonly Action<InvalidSettingsException>? _report;
 
     /// <param name="config">What the user wrote.</param>
     /// <param name="reference">Every key with its default.</param>
-    public SettingsReader(Config config, Config reference)
+    /// <param name="report">Receives the problems, and reading continues. Without it, the first is thrown.</param>
+    public SettingsReader(Config config, Config reference, Action<InvalidSettingsException>? report = null)
     {
+        (_reference, _report) = (reference, report);
         if (!config.HasPath(Root))
             throw new InvalidSettingsException(
                 $"The {Root} block is missing. It must set at least node, members and data.");
         if (config.HasPath(Akka) && !config.GetValue(Akka).IsObject())
-            throw InvalidSettingsException.Expected(Akka, Show(config.GetValue(Akka)), "a block");
+            Refuse(InvalidSettingsException.Expected(Akka, Show(config.GetValue(Akka)), "a block"));
         RefuseUnknown(config.GetValue(Root), reference.GetValue(Root), Root);
         (_given, _config) = (config, config.WithFallback(reference));
     }
@@ -51,32 +56,62 @@ internal sealed class SettingsReader
     /// <summary>Notes a problem that does not prevent the start.</summary>
     public void Warn(string path, string warning) => _warnings.Add($"{Full(path)}: {warning}");
 
+    /// <summary>Throws a problem, or reports it if it is the first of its setting, with whose path the message begins.
+    /// That setting has its default from then on.</summary>
+    /// <returns>Whether it was the first.</returns>
+    public bool Refuse(InvalidSettingsException problem)
+    {
+        if (_report is null) throw problem;
+        var setting = problem.Message.Split(':', ' ')[0];
+        if (IsRefused(setting)) return false;
+        _refused.Add(setting);
+        _report(problem);
+        return true;
+    }
+
+    /// <summary>Whether a problem was reported for this full path, or for its block.</summary>
+    public bool IsRefused(string setting) => _refused.Exists(refused => HoconReferences.Holds(refused, setting));
+
+    /// <summary>Runs a step that throws its problem. If that is only reported, the result is the substitute.</summary>
+    public T Try<T>(Func<T> step, T substitute)
+    {
+        try
+        {
+            return step();
+        }
+        catch (InvalidSettingsException e) when (_report is not null)
+        {
+            Refuse(e);
+            return substitute;
+        }
+    }
+
     /// <summary>Whether the user has set it.</summary>
-    public bool IsSet(string path) => _given.HasPath(Full(path));
+    public bool IsSet(string path) => !IsRefused(Full(path)) && _given.HasPath(Full(path));
 
     public string Text(string path)
     {
         var value = Value(path);
-        if (!value.IsString() || IsList(value))
-            throw InvalidSettingsException.Expected(Full(path), Show(value), "a single value");
+        if (!value.IsString() || IsList(value)) return Refuse(path, Show(value), "a single value") ? Text(path) : "";
         var text = value.GetString()?.Trim() ?? "";
         return !text.Contains('\0') ? text
-            : throw InvalidSettingsException.Expected(Full(path), "a NUL character", "a string without NUL");
+            : Refuse(path, "a NUL character", "a string without NUL") ? Text(path) : "";
     }
 
     public string RequiredText(string path, string right)
     {
         var text = Text(path);
-        return text.Length > 0 ? text : throw InvalidSettingsException.Expected(Full(path), text, right);
+        if (text.Length == 0) Refuse(path, text, right);
+        return text;
     }
 
     /// <summary>A text that may be a path.</summary>
     public string PathText(string path)
     {
         var text = Text(path);
-        return WindowsPath.Problem(Value(path)) is { } problem
-            ? throw new InvalidSettingsException($"{Full(path)}: {problem}.")
-            : text;
+        if (WindowsPath.Problem(Value(path)) is not { } problem) return text;
+        Refuse(new InvalidSettingsException($"{Full(path)}: {problem}."));
+        return "";
     }
 
     /// <summary>The absolute path of a file or directory, with <c>~</c> expanded; empty if it is not set.</summary>
@@ -91,16 +126,21 @@ internal sealed class SettingsReader
     {
         var value = Value(path);
         return IsList(value) ? [.. value.GetArray().Select(v => v.GetString()?.Trim() ?? "")]
-            : throw InvalidSettingsException.Expected(Full(path), Show(value), right);
+            : Refuse(path, Show(value), right) ? List(path, right) : [];
     }
 
     /// <summary>A list of "id@host:port".</summary>
     /// <param name="path">Its key.</param>
     /// <param name="right">What is wanted, if it is no list.</param>
     /// <param name="entry">What is wanted of an entry.</param>
-    public IEnumerable<Member> Members(string path, string right, string entry) => List(path, right).Select(text =>
-        Member.Parse(text) ?? throw InvalidSettingsException.Expected(
-            Full(path), text.Length == 0 ? "an empty entry" : Quote(text), entry));
+    public IEnumerable<Member> Members(string path, string right, string entry)
+    {
+        foreach (var text in List(path, right))
+        {
+            if (Member.Parse(text) is { } member) yield return member;
+            else Refuse(path, text.Length == 0 ? "an empty entry" : Quote(text), entry);
+        }
+    }
 
     /// <summary>A host name or address; empty only where <paramref name="orEmpty"/>.</summary>
     public string Host(string path, bool orEmpty = false)
@@ -108,15 +148,15 @@ internal sealed class SettingsReader
         var host = Text(path);
         return orEmpty && host.Length == 0 ? host
             : Hosts.Normalize(host, bare: true)
-            ?? throw InvalidSettingsException.Expected(Full(path), Quote(host), "a host name or an IP address");
+            ?? (Refuse(path, Quote(host), "a host name or an IP address") ? Host(path, orEmpty) : "");
     }
 
     /// <summary>The name of a user, or empty.</summary>
     public string User(string path) => Text(path) is var name && (name.Length == 0 || Principal.IsName(name))
         ? name
-        : throw InvalidSettingsException.Expected(
-            Full(path), Quote(name),
-            $"a user name of at most {Principal.MaxNameBytes} bytes, with no control characters");
+        : Refuse(
+            path, Quote(name), $"a user name of at most {Principal.MaxNameBytes} bytes, with no control characters")
+            ? User(path) : "";
 
     /// <summary>One of the choices, in any letter case. An error lists the first spelling of each value.</summary>
     public T Choice<T>(string path, IReadOnlyDictionary<string, T> choices)
@@ -124,8 +164,8 @@ internal sealed class SettingsReader
         var text = Text(path);
         return choices.Keys.FirstOrDefault(k => k.Equals(text, StringComparison.OrdinalIgnoreCase)) is { } choice
             ? choices[choice]
-            : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text), Alternatives([.. choices.DistinctBy(c => c.Value).Select(c => c.Key)]));
+            : Refuse(path, Quote(text), Alternatives([.. choices.DistinctBy(c => c.Value).Select(c => c.Key)]))
+                ? Choice(path, choices) : choices.Values.First();
     }
 
     public int Int(string path, int least, int most)
@@ -134,7 +174,7 @@ internal sealed class SettingsReader
         return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             && number >= least && number <= most
             ? number
-            : throw InvalidSettingsException.Expected(Full(path), Quote(text), $"an integer from {least} to {most}");
+            : Refuse(path, Quote(text), $"an integer from {least} to {most}") ? Int(path, least, most) : least;
     }
 
     public double Number(string path, int least, int most)
@@ -143,7 +183,7 @@ internal sealed class SettingsReader
         return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
             && number >= least && number <= most
             ? number
-            : throw InvalidSettingsException.Expected(Full(path), Quote(text), $"a number from {least} to {most}");
+            : Refuse(path, Quote(text), $"a number from {least} to {most}") ? Number(path, least, most) : least;
     }
 
     public long Size(string path, long least, long most)
@@ -151,9 +191,10 @@ internal sealed class SettingsReader
         var text = Text(path);
         return Units.Bytes(text) is { } size && size >= least && size <= most
             ? (long)size
-            : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text),
-                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB");
+            : Refuse(
+                path, Quote(text),
+                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB")
+                ? Size(path, least, most) : most;
     }
 
     /// <summary>Whether the node is to choose the value.</summary>
@@ -173,9 +214,10 @@ internal sealed class SettingsReader
         return Units.Milliseconds(text) is { } milliseconds && milliseconds >= 1
             && milliseconds <= mostHours * 3_600_000m
             ? TimeSpan.FromMilliseconds((double)milliseconds)
-            : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text),
-                $"a duration from 1ms to {mostHours}h with a unit such as ms, s, m or h{alternative}");
+            : Refuse(
+                path, Quote(text),
+                $"a duration from 1ms to {mostHours}h with a unit such as ms, s, m or h{alternative}")
+                ? Duration(path, mostHours) : TimeSpan.FromHours(mostHours);
     }
 
     public static string Full(string path) => $"{Root}.{path}";
@@ -192,8 +234,11 @@ internal sealed class SettingsReader
     public static string ShowDuration(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds}ms");
 
-    private HoconValue Value(string path) =>
-        _config.GetValue(Full(path)) ?? throw InvalidSettingsException.Expected(Full(path), "", "a value");
+    private bool Refuse(string path, string found, string expected) =>
+        Refuse(InvalidSettingsException.Expected(Full(path), found, expected));
+
+    private HoconValue Value(string path) => (IsRefused(Full(path)) ? _reference : _config).GetValue(Full(path))
+        ?? throw InvalidSettingsException.Expected(Full(path), "", "a value");
 
     private static string Alternatives(string[] choices) => $"{string.Join(", ", choices[..^1])} or {choices[^1]}";
 
@@ -206,18 +251,22 @@ internal sealed class SettingsReader
         value.Values.Any(p => p.IsArray())
         && value.Values.All(p => p.IsArray() || p.IsString() && string.IsNullOrWhiteSpace(p.GetString()));
 
-    private static void RefuseUnknown(HoconValue given, HoconValue known, string path)
+    private void RefuseUnknown(HoconValue given, HoconValue known, string path)
     {
         if (!given.IsObject())
-            throw InvalidSettingsException.Expected(path, Quote(given.GetString() ?? ""), "a block");
+        {
+            Refuse(InvalidSettingsException.Expected(path, Quote(given.GetString() ?? ""), "a block"));
+            return;
+        }
+
         var knownItems = known.GetObject().Items;
         foreach (var (key, value) in given.GetObject().Items)
         {
             var full = $"{path}.{key}";
             if (!knownItems.TryGetValue(key, out var counterpart))
-                throw new InvalidSettingsException(
-                    $"{full}: unknown setting. The settings in {path} are {string.Join(", ", knownItems.Keys)}.");
-            if (counterpart.IsObject()) RefuseUnknown(value, counterpart, full);
+                Refuse(new InvalidSettingsException(
+                    $"{full}: unknown setting. The settings in {path} are {string.Join(", ", knownItems.Keys)}."));
+            else if (counterpart.IsObject()) RefuseUnknown(value, counterpart, full);
         }
     }
 }

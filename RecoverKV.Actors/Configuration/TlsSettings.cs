@@ -31,12 +31,9 @@ public sealed record TlsSettings
     internal bool ChecksClients => Path == NodePath || Authority.Length > 0;
 
     /// <param name="read">The settings.</param>
-    /// <param name="node">The id of the node.</param>
     /// <param name="listensAt">The host that it listens at.</param>
-    /// <exception cref="InvalidSettingsException">One of the settings makes no sense, or a file is not what it should
-    /// be.
-    /// </exception>
-    internal static TlsSettings Read(SettingsReader read, string node, string listensAt)
+    /// <exception cref="InvalidSettingsException">One of the settings makes no sense.</exception>
+    internal static TlsSettings Read(SettingsReader read, string listensAt)
     {
         var isGiven = IsGiven(read);
         var settings = new TlsSettings
@@ -48,11 +45,10 @@ public sealed record TlsSettings
             ClientsNeedCertificates = AreRequired(read, "tls.client-certificates"),
         };
         if (!isGiven && !Hosts.IsLoopback(listensAt))
-            throw InvalidSettingsException.Expected(
+            read.Refuse(InvalidSettingsException.Expected(
                 $"{NodePath}.mode", "", "on or off",
                 $"This node listens on {listensAt}, which other machines can reach. Set it to on to use TLS, or to off "
-                + "to accept unencrypted traffic.");
-        if (settings.On) settings.Load(node);
+                + "to accept unencrypted traffic."));
         return settings;
     }
 
@@ -85,7 +81,8 @@ public sealed record TlsSettings
 
     /// <summary>Whether it was decided if there is TLS: it need not be where nobody but this machine can
     /// listen.</summary>
-    internal static bool IsGiven(SettingsReader read) => read.Text("tls.mode").Length > 0;
+    internal static bool IsGiven(SettingsReader read) =>
+        read.Text("tls.mode").Length > 0 || read.IsRefused($"{NodePath}.mode");
 
     /// <summary>The node's certificate as a client certificate, or null without TLS.</summary>
     internal TlsOptions? ForClient() =>
@@ -95,6 +92,27 @@ public sealed record TlsSettings
     /// <param name="node">The id that the certificate must have.</param>
     /// <exception cref="InvalidSettingsException">One is not what it should be.</exception>
     internal Credentials Load(string node) => Parse(node, Texts());
+
+    /// <summary>Reports each file that cannot be read, whereas <see cref="Texts"/> stops at the first.</summary>
+    internal void CheckFiles(Action<Exception> report)
+    {
+        (string Path, CredentialsFile Kind)[] files =
+        [
+            (Authority, CredentialsFile.Authority), (Certificate, CredentialsFile.Certificate),
+            (Key, CredentialsFile.Key),
+        ];
+        foreach (var (path, kind) in files.Where(file => file.Path.Length > 0))
+        {
+            try
+            {
+                _ = PemFile.Read(path, kind);
+            }
+            catch (BadCredentialsException e)
+            {
+                report(Of(e));
+            }
+        }
+    }
 
     /// <exception cref="InvalidSettingsException">One cannot be read.</exception>
     internal Credentials.Texts Texts()

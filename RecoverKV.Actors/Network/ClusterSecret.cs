@@ -16,13 +16,17 @@ internal static class ClusterSecret
 
     /// <summary>It is empty where certificates authenticate nodes, and in a single node that accepts no
     /// peers.</summary>
-    public static Lazy<byte[]> Of(NodeSettings settings) => Known.GetValue(settings.Space.Node ?? settings, Read);
+    public static Lazy<byte[]> Of(NodeSettings settings) =>
+        Known.GetValue(settings.Space.Node ?? settings, static node => Read(node, isDryRun: false));
 
-    private static Lazy<byte[]> Read(NodeSettings settings)
+    /// <summary>Fails where <see cref="Of"/> would, but creates no file.</summary>
+    public static void Check(NodeSettings settings) => _ = Read(settings, isDryRun: true);
+
+    private static Lazy<byte[]> Read(NodeSettings settings, bool isDryRun)
     {
         if (settings.Secret.Length > 0 || settings.Tls.On) return new(Encoding.UTF8.GetBytes(settings.Secret));
         if (settings.Members.Count > 1 || settings.Pool.IsJoining)
-            return new(Encoding.UTF8.GetBytes(LocalSecret.ReadOrMake()));
+            return new(Encoding.UTF8.GetBytes(LocalSecret.ReadOrMake(isDryRun)));
         // A single node runs without the file, and needs it only when its first peer connects.
         return new(() => Hosts.IsLoopback(settings.Self.Host) ? Encoding.UTF8.GetBytes(LocalSecret.OrEmpty()) : []);
     }

@@ -40,8 +40,9 @@ internal static class ListenAddresses
         return local;
     }
 
-    /// <summary>Listens on the same port at all of these addresses, or at none.</summary>
-    internal static List<Socket> Bind(IPAddress[] addresses, int port, int backlog, Action<Socket>? prepare = null)
+    /// <summary>Listens on the same port at all of these addresses, or at none. Without a backlog it only binds,
+    /// so that no client can connect.</summary>
+    internal static List<Socket> Bind(IPAddress[] addresses, int port, int? backlog, Action<Socket>? prepare = null)
     {
         List<Socket> servers = [];
         try
@@ -54,7 +55,7 @@ internal static class ListenAddresses
                 // "::" takes IPv4 as well.
                 if (address.Equals(IPAddress.IPv6Any)) server.DualMode = true;
                 server.Bind(new IPEndPoint(address, port));
-                server.Listen(backlog);
+                if (backlog is { } length) server.Listen(length);
                 port = ((IPEndPoint)server.LocalEndPoint!).Port;
             }
 

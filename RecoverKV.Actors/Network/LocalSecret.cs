@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Network;
 
@@ -10,9 +11,9 @@ internal static class LocalSecret
     /// <summary>The file, below the user's folder for data of programs.</summary>
     private static readonly string[] Name = ["recoverkv", "local-secret"];
 
-    /// <summary>What is in the file; it is made if it is not there.</summary>
+    /// <summary>What is in the file; it is made if it is not there. A dry run only checks that it can be.</summary>
     /// <exception cref="NodeFailedException">It cannot be.</exception>
-    public static string ReadOrMake()
+    public static string ReadOrMake(bool isDryRun = false)
     {
         var home = Environment.GetFolderPath(
             Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
@@ -20,6 +21,12 @@ internal static class LocalSecret
         var file = Path.Combine([home, .. Name]);
         try
         {
+            if (isDryRun && !File.Exists(file))
+            {
+                FileRights.RequireDirectory(Path.GetDirectoryName(file)!);
+                return "";
+            }
+
             if (!File.Exists(file)) Make(file);
             var secret = File.ReadAllText(file);
             return secret.Length >= 16 ? secret

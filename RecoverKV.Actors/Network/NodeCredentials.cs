@@ -96,7 +96,8 @@ internal sealed class NodeCredentials
         WarnOfEnd(log);
     }
 
-    private void WarnOfEnd(Action<LoggedEvent> log)
+    /// <summary>Warns, once a day, if the certificate expires soon.</summary>
+    internal void WarnOfEnd(Action<LoggedEvent> log)
     {
         var now = DateTime.UtcNow;
         if (_current.Certificate!.NotAfter.ToUniversalTime() - now > Soon || now < _warnAt) return;

@@ -105,6 +105,7 @@ internal static class HelpTopics
             The settings are described in docs/reference/configuration.md.
             """,
             "recoverkv node --config node1.conf",
+            "recoverkv node --config node1.conf --check",
             "recoverkv node --config node1.conf --set recoverkv.data=/var/lib/recoverkv"),
         "init" => new(
             """

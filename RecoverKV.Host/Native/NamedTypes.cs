@@ -21,15 +21,16 @@ internal static partial class NamedTypes
         ["Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Persistence", "Akka.Remote"];
 
     /// <exception cref="InvalidSettingsException">This is the native program, and it lacks one.</exception>
-    public static void Check(Config config)
+    public static void Check(Config config, Action<Exception>? report = null)
     {
         if (RuntimeFeature.IsDynamicCodeSupported || config.IsEmpty) return;
+        report ??= static problem => throw problem;
         foreach (var (path, name, isCreated) in In(config.Root))
         {
             if (Find(name) is not { } type || isCreated && !CanCreate(type))
-                throw new InvalidSettingsException(
+                report(new InvalidSettingsException(
                     $"{path}: the native program does not contain the type \"{name}\", and cannot load plugins. "
-                    + "Use the managed program, which `packaging/build.sh --managed` builds");
+                    + "Use the managed program, which `packaging/build.sh --managed` builds"));
         }
     }
 

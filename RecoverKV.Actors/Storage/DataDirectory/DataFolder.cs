@@ -141,23 +141,8 @@ public sealed class DataFolder : IDisposable
         path = System.IO.Path.GetFullPath(path);
         try
         {
-            if (File.Exists(path))
-                throw new NodeFailedException(
-                    $"The data directory {path} is a file. Set recoverkv.data to a directory.");
-            // A node that has run there already keeps its data.
-            if (!File.Exists(System.IO.Path.Combine(path, JournalFile.Name))
-                && EtcdDirectory.Objection(path) is { } why)
-                throw new NodeFailedException($"The data directory {why}.");
+            RefuseWrongPlace(path);
             DurableFiles.CreateDirectory(path);
-            string[] files =
-                [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];
-            if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
-                throw new NodeFailedException(
-                    $"{link} is a symbolic link, which would separate the file from the files that belong with it; "
-                    + "link the whole data directory instead");
-            if (files.Append(System.IO.Path.Combine(path, IdentityName)).FirstOrDefault(Directory.Exists) is { } other)
-                throw new NodeFailedException(
-                    $"{other} is a directory, but the node needs this name for a file; move the directory away");
             DiskQuota.GiveBack(path);
             var taken = DirectoryLock.Take(path);
             try
@@ -178,7 +163,7 @@ public sealed class DataFolder : IDisposable
             }
             catch
             {
-                JournalFile.Close(files[0]);
+                JournalFile.Close(System.IO.Path.Combine(path, JournalFile.Name));
                 taken.Dispose();
                 throw;
             }
@@ -293,30 +278,87 @@ public sealed class DataFolder : IDisposable
                 : null;
     }
 
-    private void OpenOrCreate()
+    /// <summary>Runs the steps of <see cref="Open"/> that change nothing, so another process may hold the directory. It
+    /// opens no database, because SQLite would create files.</summary>
+    /// <exception cref="NodeFailedException">A start would refuse the directory, or discard its data.</exception>
+    internal static void Check(string path, NodeId node)
     {
-        var hasJournal = JournalFile.Files(Journal).Any();
-        if (IsDeleted(IdentityFile))
+        RefuseWrongPlace(path);
+        var folder = new DataFolder(path, node, taken: null!);
+        if (File.Exists(folder.RetiringFile)) return;
+        if (!File.Exists(folder.IdentityFile))
         {
-            if (hasJournal) RemoveUnfinished();
-            else if (File.Exists(Store))
-                throw new NodeFailedException(
-                    $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
-                    + $"nodes, delete it. If they have no data either, {DirectoryRemedies.Of(Store).Rescue} creates a "
-                    + "new cluster from it");
-            Create();
+            folder.RefuseLeftovers();
+            if (JournalFile.Files(folder.Journal).Any()) throw Damage($"{folder.IdentityFile} is missing");
             return;
         }
 
+        folder.ReadIdentity(how => Damage($"{folder.IdentityFile} {how}"));
+        if (JournalFile.WrongHeader(folder.Journal) is { } wrong) throw Damage($"{folder.Journal} is damaged: {wrong}");
+
+        DamagedDataException Damage(string what) => new(what, JournalFile.HowToStartOver(folder.Journal), null);
+    }
+
+    private static void RefuseWrongPlace(string path)
+    {
+        if (File.Exists(path))
+            throw new NodeFailedException(
+                $"The data directory {path} is a file. Set recoverkv.data to a directory.");
+        if (!Directory.Exists(path)) return;
+        // A node that has run there already keeps its data.
+        if (!File.Exists(System.IO.Path.Combine(path, JournalFile.Name))
+            && EtcdDirectory.Objection(path) is { } why)
+            throw new NodeFailedException($"The data directory {why}.");
+        string[] files =
+            [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];
+        if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
+            throw new NodeFailedException(
+                $"{link} is a symbolic link, which would separate the file from the files that belong with it; "
+                + "link the whole data directory instead");
+        if (files.Append(System.IO.Path.Combine(path, IdentityName)).FirstOrDefault(Directory.Exists) is { } other)
+            throw new NodeFailedException(
+                $"{other} is a directory, but the node needs this name for a file; move the directory away");
+    }
+
+    // For a directory without an identity.
+    private void RefuseLeftovers()
+    {
+        var hasJournal = JournalFile.Files(Journal).Any();
+        if (hasJournal && File.Exists(In(Backup.Unfinished, IdentityName)))
+            throw new NodeFailedException(
+                $"{IdentityFile} is missing because a restore or rescue into {Path} did not finish; empty the "
+                + "directory and try again");
+        if (!hasJournal && File.Exists(Store))
+            throw new NodeFailedException(
+                $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
+                + $"nodes, delete it. If they have no data either, {DirectoryRemedies.Of(Store).Rescue} creates a "
+                + "new cluster from it");
+    }
+
+    private void ReadIdentity(Func<string, NodeFailedException> lost)
+    {
         var text = File.ReadAllText(IdentityFile);
         if (Identity.IsNewer(text))
             throw new NodeFailedException(
                 $"{IdentityFile} was written by a newer version of RecoverKV. {JournalFile.HowToStartOver(Journal)}");
-        Become(Identity.Parse(text) ?? throw WithoutIdentity("is damaged"));
+        Become(Identity.Parse(text) ?? throw lost("is damaged"));
         if (!File.Exists(Journal))
             throw new DamagedDataException(
                 $"{Journal} is missing, although node {_node} had a journal",
                 JournalFile.HowToStartOver(Journal), null);
+    }
+
+    private void OpenOrCreate()
+    {
+        if (IsDeleted(IdentityFile))
+        {
+            RefuseLeftovers();
+            if (JournalFile.Files(Journal).Any()) RemoveUnfinished();
+            Create();
+            return;
+        }
+
+        ReadIdentity(WithoutIdentity);
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
         // The previous run may have crashed before it synced the directory, and SQLite ignores a failed directory sync.
@@ -351,10 +393,6 @@ public sealed class DataFolder : IDisposable
     /// </summary>
     private void RemoveUnfinished()
     {
-        if (File.Exists(In(Backup.Unfinished, IdentityName)))
-            throw new NodeFailedException(
-                $"{IdentityFile} is missing because a restore or rescue into {Path} did not finish; empty the "
-                + "directory and try again");
         if (File.Exists(Store) || !HasEmptyJournal()) throw WithoutIdentity("is missing");
         JournalFile.Delete(Journal);
     }

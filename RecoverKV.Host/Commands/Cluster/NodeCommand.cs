@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Native;
 using RecoverKV.Server;
 
@@ -17,11 +18,17 @@ internal static class NodeCommand
             Description = "Shut down when standard input is closed. Used by `up`.",
             Hidden = true,
         };
+        var check = new Option<bool>("--check")
+        {
+            Description = "Report all that would prevent the start, and exit. Changes nothing.",
+        };
         var command = new Command("node", "Run one node, from a file or to join a cluster");
         command.With(options.All);
+        command.Add(check);
         command.Add(stopWithInput);
         command.SetAction((parsed, _) =>
         {
+            if (parsed.GetValue(check)) return CheckAsync(terminal, options, parsed);
             try
             {
                 return RunAsync(terminal, options.Load(parsed, terminal.Input), parsed.GetValue(stopWithInput));
@@ -33,6 +40,28 @@ internal static class NodeCommand
             }
         });
         return command;
+    }
+
+    private static async Task<int> CheckAsync(Terminal terminal, NodeOptions options, ParseResult parsed)
+    {
+        var check = new NodeCheck();
+        NodeSettings? settings = null;
+        check.Try(() => settings = options.Load(parsed, terminal.Input, check.Report));
+        if (settings is not null) await check.RunAsync(settings);
+        check.Try(OpenFileLimit.CheckForNode);
+
+        Warnings.Print(terminal, check.Warnings);
+        foreach (var problem in check.Problems.Select(Failures.Describe).Distinct())
+            terminal.Error.WriteLine(Failures.Prefix + problem);
+        if (check.Problems.Exists(e => e is InvalidSettingsException { IsTransient: false })) return ExitCode.Usage;
+        if (settings is null || check.Problems.Count > 0) return ExitCode.NotDone;
+        terminal.Out.WriteLine(
+            $"{settings.Self.Node} passed the check. It has {settings.Memory.Limit >> 20}MiB of memory, of which "
+            + $"{settings.Quota.Memory >> 20}MiB are for keys and values.");
+        if (check.InUse.Count > 0)
+            terminal.Out.WriteLine(
+                $"In use now: {string.Join(", ", check.InUse)}. Whatever listens there must stop before the start.");
+        return ExitCode.Done;
     }
 
     private static async Task<int> RunAsync(Terminal terminal, NodeSettings settings, bool stopWithInput)

@@ -36,7 +36,7 @@ internal sealed class NodeOptions
 
     /// <exception cref="UsageException">An option is missing or malformed.</exception>
     /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
-    public NodeSettings Load(ParseResult parsed, Stream input)
+    public NodeSettings Load(ParseResult parsed, Stream input, Action<Exception>? report = null)
     {
         var (name, address) = (parsed.GetValue(_name), parsed.GetValue(_address));
         if (name is not null && !Member.IsNodeId(name))
@@ -57,9 +57,9 @@ internal sealed class NodeOptions
         if (parsed.GetValue(_spare)) settings.Add("recoverkv.spare=on");
         if (parsed.GetValue(_observer)) settings.Add("recoverkv.observer=on");
         if (parsed.GetValue(_config) is { } file)
-            return file == "-" ? NodeConfig.Load(input, settings) : NodeConfig.Load(file, settings);
+            return file == "-" ? NodeConfig.Load(input, settings, report) : NodeConfig.Load(file, settings, report);
         return name is not null && address is not null
-            ? NodeConfig.Of($"recoverkv.data = {Quote(Path.Combine("data", name))}", settings)
+            ? NodeConfig.Of($"recoverkv.data = {Quote(Path.Combine("data", name))}", settings, report: report)
             : throw new UsageException(
                 "node needs either --config FILE, or --name ID and --address HOST:PORT to join a running cluster");
     }

@@ -30,6 +30,14 @@ internal sealed class Archiver : IAsyncDisposable
     public Archiver(NodeStore node, ArchiveSettings settings, Action<LoggedEvent> log)
     {
         (_node, _settings, _health) = (node, settings, new ArchiveHealth(log));
+        WarnOfKeyFile(settings, log);
+        _running = Task.Run(RunAsync);
+    }
+
+    public ArchiveFigures Figures => _health.Figures;
+
+    public static void WarnOfKeyFile(ArchiveSettings settings, Action<LoggedEvent> log)
+    {
         try
         {
             KeyRing.Load(settings.KeyFile);
@@ -39,11 +47,7 @@ internal sealed class Archiver : IAsyncDisposable
             // A follower would otherwise show this only when it becomes the sequencer.
             log(new LoggedEvent(LogEvents.SettingWarning, $"recoverkv.archive.key-file: {e.Message}"));
         }
-
-        _running = Task.Run(RunAsync);
     }
-
-    public ArchiveFigures Figures => _health.Figures;
 
     /// <summary>Uploads the last writes before a graceful stop, unless that takes long.</summary>
     public async Task FlushAsync()
