@@ -49,7 +49,8 @@ public sealed record TlsSettings
                 $"{NodePath}.mode", "", "on or off",
                 $"This node listens on {listensAt}, which other machines can reach. Set it to on to use TLS, or to off "
                 + "to accept unencrypted traffic."));
-        return settings;
+        // A check guesses an invalid mode, so as not to ask for files that were never meant.
+        return read.IsRefused($"{NodePath}.mode") ? settings with { On = settings.Certificate.Length > 0 } : settings;
     }
 
     /// <summary>The files of etcd's port, which are read when it opens; null if it has none of its own.</summary>
