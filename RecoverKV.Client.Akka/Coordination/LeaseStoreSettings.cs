@@ -9,7 +9,7 @@ internal sealed record LeaseStoreSettings(
     IReadOnlyList<string> Endpoints, RecoverKvClientOptions Options, string Key, bool ExpireOnRelease)
 {
     /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
-    internal static LeaseStoreSettings Read(LeaseSettings settings)
+    internal static LeaseStoreSettings Read(LeaseSettings settings, LeaseSecrets secrets)
     {
         var config = settings.LeaseConfig.WithFallback(
             RecoverKvLease.DefaultConfig.GetConfig(RecoverKvLease.ConfigPath));
@@ -29,12 +29,12 @@ internal sealed record LeaseStoreSettings(
         options = options with
         {
             User = TextOf(config, "user"),
-            Password = TextOf(config, "password"),
+            Password = secrets.Reveal(TextOf(config, "password")),
             AllowPasswordWithoutTls = FlagOf(config, "allow-password-without-tls"),
             DefersLoginFailure = true,
         };
         var endpoints = config.GetValue("endpoints").IsArray() ? config.GetStringList("endpoints") : [];
-        var text = TextOf(config, "connection-string");
+        var text = secrets.Reveal(TextOf(config, "connection-string"));
         if (text is not null)
         {
             if (endpoints.Count > 0) throw Invalid("endpoints", "expected none, as connection-string is set.");

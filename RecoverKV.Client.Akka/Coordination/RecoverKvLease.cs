@@ -42,7 +42,7 @@ public sealed class RecoverKvLease : AkkaLease
     /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
     public RecoverKvLease(LeaseSettings settings, ExtendedActorSystem system) : base(settings)
     {
-        _store = LeaseStoreSettings.Read(settings);
+        _store = LeaseStoreSettings.Read(settings, system.Settings.Setup.Get<LeaseSecrets>().GetOrElse(new()));
         _client = SharedClients.Of(system).Get(_store.Endpoints, _store.Options);
         _log = Logging.GetLogger(system, nameof(RecoverKvLease));
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor.Setup;
@@ -15,6 +16,9 @@ namespace RecoverKV.Client.Akka.Hosting;
 /// </summary>
 public sealed class RecoverKvLeaseOption : LeaseOptionBase
 {
+    // An actor system keeps one setup of each type, so all options of a builder share it.
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, LeaseSecrets> s_secrets = [];
+
     /// <summary>The client ports of one or more nodes, each as <c>host:port</c>.</summary>
     public IReadOnlyList<string>? Endpoints { get; set; }
 
@@ -67,16 +71,18 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        var secrets = s_secrets.GetValue(builder, _ => new());
+        builder.AddSetup(secrets);
         var hocon = new StringBuilder();
         Set("endpoints", Endpoints is null ? null : $"[{string.Join(", ", Endpoints.Select(Quote))}]");
-        Set("connection-string", Quote(ConnectionString));
+        Set("connection-string", Quote(secrets.Hide(ConnectionString)));
         Set("space", Quote(Space));
         Set("key-prefix", Quote(KeyPrefix));
         Set("tls.authority", Quote(Tls?.Authority));
         Set("tls.certificate", Quote(Tls?.Certificate));
         Set("tls.key", Quote(Tls?.Key));
         Set("user", Quote(User));
-        Set("password", Quote(Password));
+        Set("password", Quote(secrets.Hide(Password)));
         Set("allow-password-without-tls", Flag(AllowPasswordWithoutTls));
         Set("heartbeat-timeout", Duration(HeartbeatTimeout));
         Set("heartbeat-interval", Duration(HeartbeatInterval));

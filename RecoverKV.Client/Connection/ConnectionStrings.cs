@@ -23,7 +23,14 @@ internal static partial class ConnectionStrings
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         options ??= new();
-        if (!endpoints.Contains('=')) return (EndpointList.Parse(endpoints), options);
+        if (!endpoints.Contains('='))
+        {
+            var contacts = EndpointList.Parse(endpoints);
+            return endpoints.Contains(';') && PasswordAsHost().IsMatch(endpoints)
+                ? throw Invalid($"{Password} has no =; write a host of that name in lower case and with its port")
+                : (contacts, options);
+        }
+
         var settings = Settings(endpoints);
         if (Get(Space) is { } space && !SpaceName.IsValid(space))
             throw Invalid($"{Space} must have 1 to 63 lower-case letters, digits and inner hyphens");
@@ -127,4 +134,8 @@ internal static partial class ConnectionStrings
 
     [GeneratedRegex("""(?<![\w./\\-])(password|pwd)["']?[\s:=]""", RegexOptions.IgnoreCase)]
     private static partial Regex PasswordLabel();
+
+    // Narrower than PasswordLabel, because a plain list may have a host of that name.
+    [GeneratedRegex(@"(?<![^\s,;])((?i:password|pwd)\s+[^\s,;]|Password:)")]
+    private static partial Regex PasswordAsHost();
 }

@@ -74,6 +74,28 @@ public sealed class ConnectionStringUseSpec
         Assert.DoesNotContain("s3cret", failure.ToString());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_password_of_a_lease_option_stays_out_of_the_HOCON(bool isInString)
+    {
+        await using var cluster = await TestCluster.StartAsync(1, tls: false);
+        await using var root = await SecuredCluster.EnableAsync(cluster);
+        var (builder, password) = (BuilderWith(), SecuredCluster.PasswordOf("root"));
+        RecoverKvLeaseOption lease = isInString
+            ? new() { ConnectionString = $"{cluster.Endpoints[0]};User=root;Password={password}" }
+            : new() { ConnectionString = cluster.Endpoints[0], User = "root", Password = password };
+        builder.Services.AddAkka("app", akka => akka
+            .WithRecoverKvLease(lease).WithRecoverKvLease(new() { LeaseOperationTimeout = TestCluster.Timeout }));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var system = host.Services.GetRequiredService<ActorSystem>();
+
+        Assert.DoesNotContain(password, system.Settings.Config.ToString(includeFallback: true));
+        Assert.True(await LeaseProvider.Get(system).GetLease("job", lease.ConfigPath, "ann").Acquire());
+        await host.StopAsync();
+    }
+
     [Fact]
     public void A_named_string_does_not_replace_endpoints_that_are_given()
     {

@@ -21,6 +21,21 @@ public sealed class ConnectionStringSpec
         Assert.Equal(new() { Space = space }, options);
     }
 
+    [Theory]
+    [InlineData("kv;Password 1x")]
+    [InlineData("kv; user app; pwd\t1x")]
+    [InlineData("kv;Password:1234")]
+    public void A_password_without_an_equals_sign_is_not_taken_for_a_host(string text) =>
+        Assert.DoesNotContain("1", Assert.Throws<ArgumentException>(() => Validate(text)).Message);
+
+    [Theory]
+    [InlineData("kv;password")]
+    [InlineData("password kv")]
+    [InlineData("password ; kv")]
+    [InlineData("kv;password:4051")]
+    public void A_host_may_be_called_password(string text) =>
+        Assert.Contains("password:4051", ConnectionStrings.Parse(text, null).Endpoints);
+
     [Fact]
     public void The_string_and_the_options_add_up()
     {
