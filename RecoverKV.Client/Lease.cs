@@ -69,6 +69,17 @@ public sealed class Lease : IAsyncDisposable
     /// <inheritdoc cref="KeptLease.Refusal"/>
     internal NotDoneException? Refusal => _kept!.Refusal;
 
+    /// <summary>Revokes a lost lease unless it is disposed first. Its owner has the rest of the time to live to stop.
+    /// </summary>
+    internal async Task RevokeWhenOverdueAsync()
+    {
+        while (IsOpen() && !IsOverdue)
+            await _client!.Loop.DelayAsync(Timing.MaxBackoff, CancellationToken.None).ConfigureAwait(false);
+        if (IsOpen()) await _client!.EndAsync(_kept!).ConfigureAwait(false);
+
+        bool IsOpen() => Volatile.Read(ref _revoke) is not null && !_client!.IsDisposed;
+    }
+
     /// <summary>Like <see cref="DisposeAsync"/>, with an idempotent call that follows the revocation.</summary>
     internal Task EndAsync(Func<Task<bool>> afterwards) =>
         Interlocked.Exchange(ref _revoke, null) is null ? Task.CompletedTask : _client!.EndAsync(_kept!, afterwards);

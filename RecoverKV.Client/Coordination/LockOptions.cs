@@ -24,4 +24,10 @@ public sealed record LockOptions
             field = value;
         }
     }
+
+    /// <summary>Whether an outage ends the call until it has joined the queue once.</summary>
+    internal bool FailsUntilQueued { get; init; }
+
+    /// <summary>Whether a lost lease is revoked only by its disposal, and not already when it is overdue.</summary>
+    internal bool AwaitsDisposal { get; init; }
 }

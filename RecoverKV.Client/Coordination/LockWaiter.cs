@@ -32,6 +32,7 @@ internal sealed class LockWaiter
         var queue = new NativeLockQueue(client, name, outlastsOutages: options.Wait is null);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var timer = options.Wait is { } limit ? client.Loop.CancelAfter(patience, limit) : null;
+        var retries = !options.FailsUntilQueued;
         for (RecoverKvException? failure = null; ;)
         {
             try
@@ -42,7 +43,7 @@ internal sealed class LockWaiter
                 if (client.IsDisposed) throw Closed(name);
                 return await AttemptAsync(patience.Token).ConfigureAwait(false);
             }
-            catch (RecoverKvException e) when (e is LeaseUnknownException || client.IsOutage(e))
+            catch (RecoverKvException e) when (e is LeaseUnknownException || retries && client.IsOutage(e))
             {
                 failure = e;
             }
@@ -55,12 +56,13 @@ internal sealed class LockWaiter
         async Task<LockWaiter> AttemptAsync(CancellationToken joining)
         {
             var waiter = await JoinAsync(client, queue, name, value, options.TimeToLive, joining).ConfigureAwait(false);
+            retries = true;
             var ended = waiter.Lease.Ended;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, ended);
             var hasTurn = false;
             try
             {
-                _ = waiter.LoseWithKeyAsync();
+                _ = waiter.LoseWithKeyAsync(options.AwaitsDisposal);
                 hasTurn = await queue.TurnAsync(waiter.Token, cancellation, end.Token).ConfigureAwait(false) is not null
                     && waiter.Lease.IsValid;
                 return hasTurn ? waiter : throw waiter.Ended();
@@ -112,7 +114,7 @@ internal sealed class LockWaiter
 
     /// <summary>Whoever deletes the key, or revokes the lease, takes the place away: that is told at once, not when the
     /// lease is kept alive next.</summary>
-    private async Task LoseWithKeyAsync()
+    private async Task LoseWithKeyAsync(bool awaitsDisposal)
     {
         try
         {
@@ -123,6 +125,7 @@ internal sealed class LockWaiter
         catch (OperationCanceledException)
         {
             // The place has ended with its lease, or with the client.
+            if (!awaitsDisposal) await Lease.RevokeWhenOverdueAsync().ConfigureAwait(false);
         }
     }
 

@@ -56,6 +56,10 @@ internal static class ElectCommand
     private static async Task ObserveAsync(
         Terminal terminal, ParseResult parsed, RecoverKvClient client, string election, CancellationToken interrupt)
     {
+        // Without a quorum, this fails after --timeout. The observation itself would wait.
+        await client.RangeAsync(
+            new() { Range = KeyRange.Prefix($"{election}/"), KeysOnly = true, Limit = 1 },
+            cancellationToken: interrupt);
         await foreach (var leader in client.ObserveAsync(election, interrupt))
         {
             if (JsonOutput.IsRequested(parsed))

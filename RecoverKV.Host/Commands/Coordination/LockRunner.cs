@@ -56,6 +56,8 @@ internal sealed class LockRunner
         {
             TimeToLive = TimeSpan.FromSeconds(parsed.GetValue(_timeToLive)),
             Wait = parsed.GetResult(_wait) is null ? null : TimeSpan.FromSeconds(parsed.GetValue(_wait)),
+            // Scripts rely on --timeout. Scheduled jobs would otherwise pile up while there is no quorum.
+            FailsUntilQueued = true,
         };
         return async (client, _) =>
         {

@@ -7,6 +7,7 @@ using RecoverKV.Client.Akka.Coordination;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.DistributedLock;
 using RecoverKV.MultiNode.Specs.Integrations;
+using RecoverKV.Specs.Host;
 
 namespace RecoverKV.MultiNode.Specs.Recipes;
 
@@ -29,6 +30,34 @@ public sealed class OutageSpec : OutageStory
         await using var second = await waiting;
         Assert.All(before, key => Assert.True(second.Token > key.CreateRevision));
         Assert.Equal("b", Assert.Single(await KeysAsync()).Text);
+    }
+
+    [Fact]
+    public async Task A_lost_lock_is_revoked_without_its_disposal()
+    {
+        var held = await Client.LockAsync("l", new() { TimeToLive = Brief }, Stop.Token);
+
+        BeginOutage();
+        await Poll.UntilAsync(() => held.Lost.IsCancellationRequested);
+        EndOutage();
+
+        await ExpectKeysAsync(0);
+        Assert.True(held.IsOverdue);
+    }
+
+    [Theory]
+    [InlineData("lock l", 4)]
+    [InlineData("elect e v", 4)]
+    [InlineData("elect e --observe", 3)]
+    public async Task A_command_fails_if_its_first_request_times_out(string line, int code)
+    {
+        Cluster.Intercept = (_, message, _) => message is not ClusterViewRequest
+            && (message is not WriteBatch batch || batch.Requests.Any(write => write.Command is GrantLease));
+        using var terminal = new TestTerminal("");
+        string[] words = [.. line.Split(' '), "-c", Cluster.ContactPoints[0], "--timeout", "2"];
+
+        // A write that was never sent ends with 3.
+        Assert.InRange(await TestedCli.RunAsync(words, terminal.Terminal).WaitAsync(Stop.Token), 3, code);
     }
 
     [Fact]
