@@ -40,6 +40,11 @@ internal sealed partial class LazyClient : IRecoverKvClient, IConnectingClient, 
     /// <summary>The client of the present cluster, for calls that pass revisions to each other.</summary>
     public Task<RecoverKvClient> PinAsync(CancellationToken cancellation) => CallAsync(Task.FromResult, cancellation);
 
+    /// <summary>Whether a call failed because its owner disposed the client. This class also disposes the inner client
+    /// of a replaced cluster, and stays usable.</summary>
+    internal static bool IsDisposal(IRecoverKvClient client, Exception? failure) =>
+        failure is ObjectDisposedException && (client is not LazyClient lazy || Volatile.Read(ref lazy._disposed) != 0);
+
     private RecoverKvClient? Connected
     {
         get

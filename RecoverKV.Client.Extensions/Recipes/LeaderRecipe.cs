@@ -7,7 +7,7 @@ namespace RecoverKV.Client.Extensions.Recipes;
 /// <summary>Campaigns, runs the work, and resigns only after the work has ended.</summary>
 internal sealed class LeaderRecipe(
     IRecoverKvClient client, string election, Func<Leadership, CancellationToken, Task> work, LeaderOptions options,
-    ILogger? logger, TimeProvider? time) : Recipe("campaign", election, logger, time)
+    ILogger? logger, TimeProvider? time) : Recipe(client, "campaign", election, logger, time)
 {
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(5);
 
@@ -21,8 +21,8 @@ internal sealed class LeaderRecipe(
 
     protected override async Task AttemptAsync(CancellationToken stop)
     {
-        var leadership = await client.CampaignAsync(
-                _election, Encoding.UTF8.GetBytes(options.Value), new() { TimeToLive = options.TimeToLive }, stop)
+        var campaign = new LockOptions { TimeToLive = options.TimeToLive, AwaitsDisposal = true };
+        var leadership = await Client.CampaignAsync(_election, Encoding.UTF8.GetBytes(options.Value), campaign, stop)
             .ConfigureAwait(false);
         await using var resign = leadership.ConfigureAwait(false);
         using var term = CancellationTokenSource.CreateLinkedTokenSource(stop, leadership.Lost);

@@ -5,7 +5,7 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Client.Extensions.Recipes;
 
 /// <summary>Repeats an attempt, such as a leader's term, until it is stopped or its client is disposed.</summary>
-internal abstract class Recipe(string kind, string name, ILogger? logger, TimeProvider? time)
+internal abstract class Recipe(IRecoverKvClient client, string kind, string name, ILogger? logger, TimeProvider? time)
 {
     private const int MaxLogged = 2000;
 
@@ -14,6 +14,8 @@ internal abstract class Recipe(string kind, string name, ILogger? logger, TimePr
 
     /// <summary>The election or key, for the log.</summary>
     protected string Name { get; } = LogSanitizer.Clean(name, MaxLogged);
+
+    protected IRecoverKvClient Client { get; } = client;
 
     protected ILogger Logger { get; } = logger ?? NullLogger.Instance;
 
@@ -40,13 +42,15 @@ internal abstract class Recipe(string kind, string name, ILogger? logger, TimePr
             {
                 return;
             }
-            catch (RecoverKvException e)
+            catch (Exception e) when (!LazyClient.IsDisposal(Client, e))
             {
                 var (reason, level) = (LogSanitizer.Clean(e.Message, MaxLogged), LevelOf(e));
                 if (level == LogLevel.Error) interval = RefusedInterval;
-                if (reason == reported) level = LogLevel.Debug;
+                // Each campaign has a new key, which a denial names.
+                var cause = e is PermissionDeniedException ? nameof(PermissionDeniedException) : reason;
+                if (cause == reported) level = LogLevel.Debug;
                 ClusterLog.RecipeInterrupted(Logger, level, kind, Name, reason);
-                reported = reason;
+                reported = cause;
             }
 
             if (interval - Time.GetElapsedTime(started) is { Ticks: > 0 } pause)

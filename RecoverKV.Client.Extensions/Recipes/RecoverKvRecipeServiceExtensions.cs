@@ -48,6 +48,14 @@ public static class RecoverKvRecipeServiceExtensions
             stop));
     }
 
+    /// <summary>Keeps a key present while the host runs. Its value is JSON with the web defaults.</summary>
+    [RequiresUnreferencedCode(RecoverKvJsonExtensions.Reflection)]
+    [RequiresDynamicCode(RecoverKvJsonExtensions.Reflection)]
+    public static IServiceCollection AddRecoverKvRegistration<T>(
+        this IServiceCollection services, Key key, Func<IServiceProvider, T> value,
+        RegistrationOptions? options = null, string? clientName = null) =>
+        services.AddRecoverKvRegistration(key, value, RecoverKvJsonExtensions.TypeInfo<T>(null), options, clientName);
+
     /// <summary>Keeps a key with a JSON value present while the host runs.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="key">The key.</param>

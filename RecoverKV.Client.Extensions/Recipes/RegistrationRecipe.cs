@@ -5,7 +5,7 @@ namespace RecoverKV.Client.Extensions.Recipes;
 /// <summary>Puts a key on a new lease, and watches it until it has to be put again.</summary>
 internal sealed class RegistrationRecipe(
     IRecoverKvClient client, Key key, byte[] value, RegistrationOptions options, ILogger? logger, TimeProvider? time)
-    : Recipe("registration", key.ToString(), logger, time)
+    : Recipe(client, "registration", key.ToString(), logger, time)
 {
     // The lease of the last put. It is revoked only after the next put, so that an outage does not delete the key.
     private Lease? _lease;
@@ -24,7 +24,7 @@ internal sealed class RegistrationRecipe(
 
     protected override async Task AttemptAsync(CancellationToken stop)
     {
-        var lease = await client.GrantLeaseAsync(options.TimeToLive, cancellationToken: stop).ConfigureAwait(false);
+        var lease = await Client.GrantLeaseAsync(options.TimeToLive, cancellationToken: stop).ConfigureAwait(false);
         var revision = await PutAsync(lease, stop).ConfigureAwait(false);
         ClusterLog.Registered(Logger, Name, lease.Id);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, lease.Lost);
@@ -49,7 +49,7 @@ internal sealed class RegistrationRecipe(
         {
             // Asking for the previous version refuses a user who could put the key but not watch it.
             var leased = new PutOptions { Lease = lease.Id, ReturnPrevious = true };
-            var put = await client.PutAsync(key, value, leased, stop).ConfigureAwait(false);
+            var put = await Client.PutAsync(key, value, leased, stop).ConfigureAwait(false);
             (unused, _lease) = (_lease, lease);
             return put.Revision;
         }
@@ -61,7 +61,7 @@ internal sealed class RegistrationRecipe(
 
     private async Task WatchAsync(long lease, long revision, CancellationToken end)
     {
-        var changes = client.WatchAsync(KeyRange.Only(key), new() { FromRevision = revision + 1 }, end);
+        var changes = Client.WatchAsync(KeyRange.Only(key), new() { FromRevision = revision + 1 }, end);
         await foreach (var change in changes.ConfigureAwait(false))
         {
             var isDeleted = change.Kind == WatchEventKind.Delete;

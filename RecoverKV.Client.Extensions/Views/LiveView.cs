@@ -108,7 +108,7 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
             // Waiting callers check whether the cluster was replaced.
             Publish(Snapshot, _state.Source);
             var failure = attempt.Exception?.InnerException;
-            if (_end.IsCancellationRequested || failure is ObjectDisposedException) break;
+            if (_end.IsCancellationRequested || LazyClient.IsDisposal(client, failure)) break;
 
             // These last until an operator acts, and each refusal is an entry in the nodes' audit log.
             var isLasting = failure is AccessDeniedException or InvalidRequestException

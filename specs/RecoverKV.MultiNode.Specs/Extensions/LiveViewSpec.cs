@@ -158,6 +158,34 @@ public sealed class LiveViewSpec(OneNode node) : IClassFixture<OneNode>, IDispos
     }
 
     [Fact]
+    public async Task A_view_follows_a_replacement_during_its_load()
+    {
+        await using var cluster = TestCluster.Of(["n1"], "");
+        var only = cluster.Nodes[0];
+        await cluster.StartAsync(only);
+        using var host = await StartAsync(s => s.AddRecoverKv(only.Endpoint, o => o.Deadline = TestCluster.Timeout));
+        var client = host.Services.GetRequiredService<IRecoverKvClient>();
+        await client.PutAsync("old", "1");
+        using ManualResetEventSlim parsing = new(), replaced = new();
+        await using var view = new LiveView<int>(client, "", item =>
+        {
+            parsing.Set();
+            replaced.Wait(Limit);
+            return Parse(item);
+        });
+        await Poll.UntilAsync(() => parsing.IsSet);
+
+        await only.CrashAsync();
+        Directory.Delete(only.Data, recursive: true);
+        await cluster.StartAsync(only);
+        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => client.GetAsync("old")) is null);
+        var written = await client.PutAsync("new", "2");
+        replaced.Set();
+
+        Assert.Equal("new=2", Text(await view.WaitAsync(written.Revision, Limit)));
+    }
+
+    [Fact]
     public async Task A_view_names_a_deleted_space_follows_its_undo_and_ends_with_its_client()
     {
         await using var cluster = await RecoverKvTestCluster.StartAsync(1);

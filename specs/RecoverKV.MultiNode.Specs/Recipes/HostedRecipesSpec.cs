@@ -64,6 +64,19 @@ public sealed class HostedRecipesSpec(ITestOutputHelper output)
         await _log.ExpectAsync("Debug RecipeInterrupted");
     }
 
+    [Fact]
+    public async Task A_registered_object_is_JSON_that_a_view_reads()
+    {
+        await using var cluster = await RecoverKvTestCluster.StartAsync(1);
+        using var host = await StartAsync(services => services.AddRecoverKv(cluster.Endpoints)
+            .AddRecoverKvRegistration("up/a", _ => KeyValuePair.Create("port", 80), new())
+            .AddRecoverKvView<KeyValuePair<string, int>>("up/"));
+        var view = host.Services.GetRequiredService<LiveView<KeyValuePair<string, int>>>();
+
+        await Poll.UntilAsync(() => view.Snapshot?.Items.Count > 0);
+        Assert.Equal(KeyValuePair.Create("port", 80), view.Snapshot!.Items["a"]);
+    }
+
     private Task<IHost> StartAsync(Action<IServiceCollection> configure) => new HostBuilder()
         .ConfigureServices(services => configure(services.AddSingleton<ILoggerFactory>(_log))).StartAsync();
 

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
+using System.Reflection;
+using RecoverKV.Client;
 using RecoverKV.Client.Coordination;
 using RecoverKV.Client.Extensions;
+using RecoverKV.MultiNode.Specs.Extensions;
 
 namespace RecoverKV.MultiNode.Specs.Recipes;
 
@@ -62,6 +65,48 @@ public sealed class RunWhileLeaderSpec : OutageStory
 
         await Client.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => running);
+    }
+
+    [Fact]
+    public async Task A_lost_leadership_is_not_revoked_while_its_work_runs()
+    {
+        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = RunAsync(Brief, _ => finish.Task);
+        await Poll.UntilAsync(() => !_terms.IsEmpty);
+
+        BeginOutage();
+        await Log.ExpectAsync("Warning LeadershipLost");
+        EndOutage();
+        await Log.ExpectAsync("Warning WorkNotStopping");
+
+        Assert.Equal($"{Environment.MachineName}/{Environment.ProcessId}", Assert.Single(await KeysAsync()).Text);
+        finish.SetResult();
+    }
+
+    [Fact]
+    public async Task An_unexpected_exception_of_the_client_is_logged_and_does_not_end_the_recipe()
+    {
+        var client = DispatchProxy.Create<IRecoverKvClient, LiveViewSpec.FailingClient>();
+        var failing = (LiveViewSpec.FailingClient)client;
+        (failing.Inner, failing.Failures) = (Client, new([new InvalidOperationException("The circuit is open.")]));
+
+        await client.RunWhileLeaderAsync("e", (_, _) => Stop.CancelAsync(), null, Log, null, Stop.Token);
+
+        Assert.True(Log.Has("Error RecipeInterrupted", "The circuit is open."));
+        Assert.True(Log.Has("Information Elected"));
+    }
+
+    [Fact]
+    public async Task Denials_that_name_different_keys_are_logged_as_one_error()
+    {
+        var client = DispatchProxy.Create<IRecoverKvClient, LiveViewSpec.FailingClient>();
+        var failing = (LiveViewSpec.FailingClient)client;
+        (failing.Inner, failing.Failures) = (Client, new("12".Select(id => new PermissionDeniedException($"e/{id}"))));
+
+        _ = client.RunWhileLeaderAsync("e", (_, _) => Task.CompletedTask, null, Log, null, Stop.Token);
+
+        await Log.ExpectAsync("Debug RecipeInterrupted", "e/2");
+        Assert.Equal(1, Log.Count("Error"));
     }
 
     private Task RunAsync(TimeSpan timeToLive, Func<CancellationToken, Task> work) => Client.RunWhileLeaderAsync(
