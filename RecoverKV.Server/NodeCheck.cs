@@ -9,6 +9,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Archive.Uploading;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server;
 
@@ -20,6 +21,9 @@ internal sealed class NodeCheck
     private static readonly string[] Databases = [JournalFile.Name, CheckpointFile.Name];
 
     private readonly List<(string Setting, IPAddress Address, int Port)> _bound = [];
+
+    /// <summary>The certificate files of clients that etcd's port must accept.</summary>
+    public IReadOnlyList<string> ClientCertificates { get; init; } = [];
 
     public List<Exception> Problems { get; } = [];
 
@@ -54,14 +58,16 @@ internal sealed class NodeCheck
 
         Try(SqliteLibrary.Check);
         if (settings.Tls.On) settings.Tls.CheckFiles(Report);
-        if (isKnown) Try(() => NodeCredentials.Of(settings)?.WarnOfEnd(Warn));
+        if (isKnown) Try(() => CheckTls(NodeCredentials.Of(settings), servesEtcd: etcd.OwnTls is null));
         if (isKnown) Try(() => ClusterSecret.Check(settings));
         if (etcd is { Enabled: true, OwnTls: { } own })
         {
             own.CheckFiles(Report);
-            Try(() => new NodeCredentials(own, settings.Self.Node.Name).WarnOfEnd(Warn));
+            Try(() => CheckTls(new NodeCredentials(own, settings.Self.Node.Name), servesEtcd: true));
         }
 
+        if (ClientCertificates.Count > 0 && !(etcd.Enabled && etcd.Listen.Any(url => url.Tls)))
+            Report(new NodeFailedException("--client-cert: this node does not serve etcd's API with TLS"));
         if (settings.Archive is { } archive) Archiver.WarnOfKeyFile(archive, Warn);
 
         // In the order of the start, which decides who gets an address that is configured twice.
@@ -82,6 +88,18 @@ internal sealed class NodeCheck
             Warnings.Add(
                 $"{checkpoint.FullName} has {checkpoint.Length >> 20}MiB, but the memory quota is "
                 + $"{settings.Quota.Memory >> 20}MiB, so the node may refuse writes or fail to load its data");
+    }
+
+    private void CheckTls(NodeCredentials? port, bool servesEtcd)
+    {
+        if (port is null) return;
+        port.WarnOfEnd(Warn);
+        Try(() => TlsTrial.Serve(port));
+        foreach (var file in servesEtcd ? ClientCertificates : [])
+        {
+            if (TlsTrial.WhyNotClient(port, file) is { } why)
+                Report(new NodeFailedException($"etcd's port would reject the client of {file}: {why}"));
+        }
     }
 
     private void Warn(LoggedEvent warning)

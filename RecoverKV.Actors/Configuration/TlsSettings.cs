@@ -27,6 +27,9 @@ public sealed record TlsSettings
     /// <summary>The block that has these settings.</summary>
     internal string Path { get; private init; } = NodePath;
 
+    /// <summary>Whether these are the files of etcd's port alone.</summary>
+    internal bool IsForEtcd => Path != NodePath;
+
     /// <summary>Whether clients are asked for a certificate. Only etcd's port can do without a CA.</summary>
     internal bool ChecksClients => Path == NodePath || Authority.Length > 0;
 
@@ -138,7 +141,7 @@ public sealed record TlsSettings
         {
             var credentials = Credentials.Parse(texts);
             // The CA of etcd's clients need not be the one that has signed its server's certificate.
-            if (Path != NodePath) return credentials;
+            if (IsForEtcd) return credentials;
             if (NodeCertificate.WhyNot(node, credentials.Certificate!) is { } wrong)
                 throw InvalidSettingsException.Of($"{Path}.certificate", SettingsReader.Quote(Certificate), wrong);
             return credentials.WhyNotOwn(asServer: true) is { } why

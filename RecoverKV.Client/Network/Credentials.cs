@@ -50,9 +50,12 @@ internal sealed class Credentials
     private Credentials(
         X509Certificate2Collection authorities, X509Certificate2? certificate, X509Certificate2Collection between)
     {
-        (_authorities, Certificate) = (new TrustAnchors(authorities), certificate);
+        (_authorities, Trusted, Certificate) = (new TrustAnchors(authorities), [.. authorities], certificate);
         if (certificate is not null) _own = SslStreamCertificateContext.Create(certificate, between, offline: true);
     }
+
+    /// <summary>The certificates in the file of the trusted CAs.</summary>
+    internal IReadOnlyList<X509Certificate2> Trusted { get; }
 
     /// <summary>The certificate that this side presents; null if it has none.</summary>
     internal X509Certificate2? Certificate { get; }
@@ -84,7 +87,7 @@ internal sealed class Credentials
                 ? throw new BadCredentialsException(CredentialsFile.Certificate, texts.Certificate.Path, why)
                 : new Credentials(authorities, TlsKeys.Usable(own), chain);
         }
-        catch (CryptographicException e)
+        catch (Exception e) when (e is CryptographicException or NotSupportedException)
         {
             throw new BadCredentialsException(
                 CredentialsFile.Certificate, texts.Certificate.Path,

@@ -29,7 +29,8 @@ internal static class PrivateKeys
         if (algorithm is not (Rsa or Ecdsa))
             throw new BadCredentialsException(
                 certificates.Kind, certificates.Path,
-                $"the certificate's key algorithm, {algorithm}, is not supported; use {Rsa} or {Ecdsa}");
+                $"the certificate's key algorithm, {algorithm}, is not supported; use {Rsa} or {Ecdsa}: create a key "
+                + "with `openssl genrsa 2048`, and have the same CA issue a certificate with the same names for it");
         var own = AlgorithmOf(key, block, bytes);
         if (own is Rsa or Ecdsa && !IsValid(own, pem))
             throw key.Refuse(block, $"is damaged, or is an {own} key of a kind that is not supported");

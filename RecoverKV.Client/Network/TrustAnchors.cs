@@ -10,7 +10,9 @@ namespace RecoverKV.Client.Network;
 /// an intermediate CA nor the other intermediate CAs of that root.</remarks>
 internal sealed class TrustAnchors(X509Certificate2Collection authorities)
 {
-    private const X509ChainStatusFlags NoTrustedRoot =
+    internal const string UnknownCa = "it is not signed by a trusted CA";
+
+    internal const X509ChainStatusFlags NoTrustedRoot =
         X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
     /// <summary>Returns a policy that trusts only these CAs and downloads nothing.</summary>
@@ -30,10 +32,14 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
     /// <param name="certificate">The certificate to check.</param>
     /// <param name="intermediates">The certificates that were presented with it.</param>
     /// <param name="use">The extended key usage that it needs.</param>
-    internal string? WhyNot(X509Certificate2 certificate, X509Certificate2Collection? intermediates, KeyPurpose use)
+    /// <param name="policy">Replaces .NET's check of <paramref name="use"/>. It gets a chain that is otherwise valid,
+    /// up to but without the trusted CA, and returns its objection.</param>
+    internal string? WhyNot(
+        X509Certificate2 certificate, X509Certificate2Collection? intermediates, KeyPurpose use,
+        Func<IEnumerable<X509Certificate2>, string?>? policy = null)
     {
         using var chain = new X509Chain { ChainPolicy = NewPolicy() };
-        chain.ChainPolicy.ApplicationPolicy.Add(use.Oid);
+        if (policy is null) chain.ChainPolicy.ApplicationPolicy.Add(use.Oid);
         chain.ChainPolicy.ExtraStore.AddRange(authorities);
         // Use a CA's configured certificate, with its constraints, instead of a presented one for the same key.
         foreach (var presented in intermediates ?? [])
@@ -43,7 +49,8 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
 
         try
         {
-            return chain.Build(certificate) ? null : WhyNotAnchored(chain, use);
+            return (chain.Build(certificate) ? null : WhyNotAnchored(chain, use))
+                ?? policy?.Invoke(chain.ChainElements.Select(e => e.Certificate).TakeWhile(c => !IsTrusted(c)));
         }
         finally
         {
@@ -53,11 +60,10 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
 
     private string? WhyNotAnchored(X509Chain chain, KeyPurpose use)
     {
-        const string unknownCa = "it is not signed by a trusted CA";
         if (chain.ChainStatus.Any(s => s.Status.HasFlag(X509ChainStatusFlags.NotValidForUsage)))
             return $"it is not valid for {use.Name} authentication";
         var anchor = chain.ChainElements.Skip(1).Select(e => e.Certificate).FirstOrDefault(IsTrusted);
-        if (anchor is null) return unknownCa;
+        if (anchor is null) return UnknownCa;
         // Not every platform checks the validity period of the last certificate of an incomplete chain.
         if (Credentials.WhyNotCurrent(anchor) is { } why) return $"its CA ({Credentials.Name(anchor)}): {why}";
         foreach (var error in chain.ChainStatus)
@@ -65,7 +71,7 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
             if ((error.Status & ~NoTrustedRoot) != 0) return error.StatusInformation.Trim();
         }
 
-        return chain.ChainStatus.Any(s => (s.Status & NoTrustedRoot) != 0) ? null : unknownCa;
+        return chain.ChainStatus.Any(s => (s.Status & NoTrustedRoot) != 0) ? null : UnknownCa;
     }
 
     private bool IsTrusted(X509Certificate2 issuer) =>

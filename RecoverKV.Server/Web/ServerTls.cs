@@ -11,7 +11,7 @@ using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Server.Web;
 
-/// <summary>TLS for a Kestrel port, which checks clients as the node's own port does.</summary>
+/// <summary>TLS for a Kestrel port.</summary>
 internal static class ServerTls
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
@@ -45,10 +45,9 @@ internal static class ServerTls
         async ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
         {
             await HandshakeQueue.WaitForPoolAsync(handshake.CancellationToken);
-            var current = credentials.Current;
-            var options = current.ServerOptions((_, certificate, chain, _) =>
+            var options = credentials.Current.ServerOptions((_, certificate, chain, _) =>
             {
-                var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
+                var objection = certificate is X509Certificate2 shown ? WhyNotClient(credentials, shown, chain)
                     : needsCertificate
                         ? $"it presented no certificate, but {block}.client-certificates requires one"
                     : null;
@@ -62,4 +61,11 @@ internal static class ServerTls
             return options;
         }
     }
+
+    /// <summary>Why a port rejects a client's certificate; null if it accepts it. The node's own CA has the same rules
+    /// on every port.</summary>
+    public static string? WhyNotClient(NodeCredentials port, X509Certificate2 certificate, X509Chain? chain) =>
+        port.Settings.IsForEtcd
+            ? EtcdClientTrust.WhyNot(port.Current.Trusted, certificate, chain?.ChainPolicy.ExtraStore ?? [])
+            : port.Current.WhyNotClient(certificate, chain);
 }

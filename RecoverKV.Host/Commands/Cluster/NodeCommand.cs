@@ -22,13 +22,21 @@ internal static class NodeCommand
         {
             Description = "Report all that would prevent the start, and exit. Changes nothing.",
         };
+        var clients = new Option<string[]>("--client-cert")
+        {
+            Description = "With --check: try a client's certificate on etcd's port. Can be repeated.",
+            HelpName = "FILE",
+        };
         var command = new Command("node", "Run one node, from a file or to join a cluster");
         command.With(options.All);
         command.Add(check);
+        command.Add(clients);
         command.Add(stopWithInput);
         command.SetAction((parsed, _) =>
         {
-            if (parsed.GetValue(check)) return CheckAsync(terminal, options, parsed);
+            var files = parsed.GetValue(clients) ?? [];
+            if (parsed.GetValue(check)) return CheckAsync(terminal, options, parsed, files);
+            if (files.Length > 0) throw new UsageException("--client-cert needs --check");
             try
             {
                 return RunAsync(terminal, options.Load(parsed, terminal.Input), parsed.GetValue(stopWithInput));
@@ -42,9 +50,10 @@ internal static class NodeCommand
         return command;
     }
 
-    private static async Task<int> CheckAsync(Terminal terminal, NodeOptions options, ParseResult parsed)
+    private static async Task<int> CheckAsync(
+        Terminal terminal, NodeOptions options, ParseResult parsed, string[] clients)
     {
-        var check = new NodeCheck();
+        var check = new NodeCheck { ClientCertificates = clients };
         NodeSettings? settings = null;
         check.Try(() => settings = options.Load(parsed, terminal.Input, check.Report));
         if (settings is not null) await check.RunAsync(settings);
@@ -58,6 +67,7 @@ internal static class NodeCommand
         terminal.Out.WriteLine(
             $"{settings.Self.Node} passed the check. It has {settings.Memory.Limit >> 20}MiB of memory, of which "
             + $"{settings.Quota.Memory >> 20}MiB are for keys and values.");
+        if (clients.Length > 0) terminal.Out.WriteLine("etcd's port accepts each --client-cert.");
         if (check.InUse.Count > 0)
             terminal.Out.WriteLine(
                 $"In use now: {string.Join(", ", check.InUse)}. Whatever listens there must stop before the start.");

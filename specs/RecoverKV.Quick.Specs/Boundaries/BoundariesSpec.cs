@@ -61,7 +61,7 @@ public sealed partial class BoundariesSpec
             ("Etcd", "Common Web Store Spaces Monitoring"),
             ("Http", "Common Web Store Spaces Monitoring"),
             ("Spaces/Fronts", "Web Store Spaces Etcd Http"),
-            (".", "Common Store Archive Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts"),
+            (".", "Common Web Store Archive Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts"),
             ("Hosting", "."),
             ("Testing", "."),
         ],
