@@ -69,6 +69,9 @@ internal sealed class InitPlan
     /// <summary>All nodes of the cluster.</summary>
     public IEnumerable<Member> Nodes => _nodes.Select(node => node.Self);
 
+    /// <summary>Their settings.</summary>
+    public IReadOnlyList<NodeSettings> Settings => _nodes;
+
     /// <summary>The nodes that get a certificate, each with its file if it is new.</summary>
     public List<(Member Node, string? NodeFile)> Bundles { get; }
 

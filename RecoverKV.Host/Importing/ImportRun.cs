@@ -37,6 +37,9 @@ internal sealed class ImportRun(
     public const string CompactionNote = "note: RecoverKV compacts its key history after 5 minutes; to leave that to "
         + "the clients, as etcd does, set recoverkv.history.keep-time = unlimited, and check history.keep-bytes";
 
+    public const string NoKeysWarning = "warning: there are no keys to copy. Those of etcd's v2 API are left behind, "
+        + "and RecoverKV does not serve v2; before you stop etcd, look for them with: curl CLIENT_URL/v2/keys";
+
     private readonly EtcdSource _source = new(etcd);
 
     /// <summary>Runs it. If it fails, it leaves nothing behind.</summary>
@@ -150,6 +153,7 @@ internal sealed class ImportRun(
             Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
         foreach (var warning in users.Warnings.Concat(copy.Leases.Warnings())) Report($"warning: {warning}");
         Report(CompactionNote);
+        if (info.Totals.Keys == 0) Report(NoKeysWarning);
         return new Imported(info, Guid.Empty, revision + step, changed, users.State);
     }
 

@@ -54,7 +54,8 @@ internal sealed class SnapshotCopy
             var copy = new SnapshotCopy(snapshot.Database, report);
             copy.Write(backup);
             var warnings = copy.Warnings(snapshot.HasHash).Select(text => $"warning: {text}");
-            return [.. warnings, copy._users.AuthenticationNote, ImportRun.CompactionNote];
+            string[] loss = copy._index.Current.Count == 0 ? [ImportRun.NoKeysWarning] : [];
+            return [.. warnings, copy._users.AuthenticationNote, ImportRun.CompactionNote, .. loss];
         });
 
     /// <summary>The contents of the backup.</summary>

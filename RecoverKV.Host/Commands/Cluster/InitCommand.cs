@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Deployment;
 using RecoverKV.Host.Deployment.FromEtcd;
 
@@ -34,6 +35,7 @@ internal sealed class InitCommand
         AllowMultipleArgumentsPerToken = true,
     };
 
+    private readonly Option<bool> _yes = Arguments.Flag("--yes", "Do not ask if some of etcd's data may be lost.");
     private readonly Option<bool> _spare = Arguments.Flag("--spare", "The new nodes wait until they replace a member.");
     private readonly Option<bool> _observer = Arguments.Flag("--observer", "The new nodes join as observers.");
 
@@ -64,15 +66,15 @@ internal sealed class InitCommand
         var init = new InitCommand(terminal);
         var command = new Command("init", "Write the files for a secure cluster, or for a further node")
         {
-            init._directory, init._nodes, init._fromEtcd, init._spare, init._observer, init._zones,
+            init._directory, init._nodes, init._fromEtcd, init._yes, init._spare, init._observer, init._zones,
             init._administrator, init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
         };
         command.With(init._archive.All);
-        command.SetAction(init.Run);
+        command.SetAction(init.RunAsync);
         return command;
     }
 
-    private int Run(ParseResult parsed)
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var files = parsed.GetValue(_fromEtcd) ?? [];
         var path = parsed.GetValue(_directory)
@@ -96,12 +98,21 @@ internal sealed class InitCommand
             archive.Concat(parsed.GetValue(_settings) ?? []).Select(setting => NodeConfig.LineOf(setting) + "\n"));
         try
         {
+            if (!directory.Exists) etcd?.CheckAsNewCluster();
             var plan = new InitPlan(directory, nodes, administrator, settings);
+            var losses = etcd?.PossibleLosses().ToList() ?? [];
+            if (etcd is not null) ReportIgnored(parsed, etcd, plan);
+            if (losses is not [] && !parsed.GetValue(_yes) && Confirmation.IsPossible(_terminal))
+            {
+                Warnings.Print(_terminal, losses);
+                await Confirmation.AskAsync(_terminal, "Go on without that data?", cancellation);
+            }
+
             directory.WriteArchiveSecrets(secrets);
             plan.Write();
             if (defaultFile is not null) DefaultProfile.Set(defaultFile, directory.ProfileFile);
-            if (etcd is not null) ReportIgnored(parsed, etcd, plan);
             Report(parsed, path, plan, directory);
+            Warnings.Print(_terminal, losses);
             return ExitCode.Done;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -174,7 +185,7 @@ internal sealed class InitCommand
             });
         }
 
-        foreach (var warning in etcd.Warnings(plan.Nodes))
+        foreach (var warning in etcd.Warnings(plan.Settings))
             _terminal.Error.WriteLine($"{Failures.Prefix}warning: {LogSanitizer.Clean(warning, 1000)}");
     }
 

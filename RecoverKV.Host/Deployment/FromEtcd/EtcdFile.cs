@@ -9,6 +9,9 @@ namespace RecoverKV.Host.Deployment.FromEtcd;
 /// </summary>
 internal static partial class EtcdFile
 {
+    public const string Expected =
+        "expected a pod's manifest, a systemd unit, ETCD_* variables, or etcd's configuration file";
+
     private const int MaxBytes = 1024 * 1024, MaxDepth = 64;
 
     /// <exception cref="FormatException">It is none of these.</exception>
@@ -19,49 +22,14 @@ internal static partial class EtcdFile
         if (bytes.Length > MaxBytes) throw new FormatException($"it has more than {MaxBytes} bytes");
         var (text, flags) = (TextFile.Decode(bytes), new EtcdFlags());
         // A manifest can have such lines too, in a script.
-        if (Assignment.IsMatch(text) && !Manifest.IsMatch(text)) ReadAssignments(text, flags);
+        if (Assignment.IsMatch(text) && !Manifest.IsMatch(text)) new ServiceFile(text).AddTo(flags);
         else ReadYaml(text, flags);
-        return !flags.IsEmpty ? flags : throw new FormatException(
-            "it has no settings of etcd; expected a pod's manifest, ETCD_* variables, or etcd's configuration file");
+        return !flags.IsEmpty || flags.IsOfEtcd ? flags : throw new FormatException(
+            $"it has no settings of etcd; {Expected}. If etcd runs with its defaults, join its unit to the file");
     }
-
-    private static void ReadAssignments(string text, EtcdFlags flags)
-    {
-        Dictionary<string, string> ofUnit = [], variables = [];
-        foreach (var line in ShellWords.Lines(text))
-        {
-            var words = line is ["export", .. var exported] ? exported : line;
-            // systemd allows spaces around the sign, and in a value without quotes.
-            if (string.Join(' ', words).Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
-                continue;
-            if (name != "Environment")
-            {
-                variables[name] = value;
-                continue;
-            }
-
-            foreach (var word in words.Skip(1).Prepend(words[0].Split('=', 2)[^1]))
-                if (word.Split('=', 2) is [var key, var setting]) ofUnit[key] = setting;
-        }
-
-        if (variables.GetValueOrDefault("EnvironmentFile") is { } file && !variables.Keys.Any(IsOfEnvironmentFile))
-            throw new FormatException($"the unit also reads {file.TrimStart('-')}; join the two files with cat");
-        // An environment file overrides the unit. Debian's unit names a member after its host, which is unknown here.
-        foreach (var (name, value) in ofUnit.Where(one => one.Value != "%H")) variables.TryAdd(name, value);
-        foreach (var (name, value) in variables) flags.SetVariable(name, value);
-        var command = variables.GetValueOrDefault("ExecStart")
-            ?? $"etcd {variables.GetValueOrDefault("DAEMON_ARGS")} {variables.GetValueOrDefault("ETCD_OPTS")}";
-        // The command may be a shell's, with quotes of its own.
-        var arguments = ShellWords.Lines(Expander(ShellVariable, variables)(command)).SelectMany(line => line).ToList();
-        flags.SetArguments(arguments[(arguments.FindIndex(IsProgram) + 1)..]);
-
-        static bool IsOfEnvironmentFile(string name) => !name.Any(char.IsLower);
-    }
-
-    private static bool IsProgram(string? word) => word?.Split('/')[^1] == "etcd";
 
     // Variables that refer to each other could otherwise grow without bound.
-    private static Func<string, string> Expander(Regex reference, Dictionary<string, string> variables)
+    public static Func<string, string> Expander(Regex reference, Dictionary<string, string> variables)
     {
         var expanded = 0L;
         return text => reference.Replace(text, match =>
@@ -74,6 +42,10 @@ internal static partial class EtcdFile
     {
         var documents = Parse(text).SelectMany(root => At(root, "items") is { } items ? Items(items) : [root])
             .OfType<YamlMappingNode>().ToList();
+        if (documents.Exists(document => At(document, "services") is YamlMappingNode))
+            throw new FormatException(
+                "it is a Compose file; write each member's settings as ETCD_* variables, with the addresses and paths "
+                + "of its machine");
         if (!documents.Exists(document => At(document, "kind") is not null))
         {
             foreach (var document in documents) ReadConfiguration(document, flags);
@@ -130,7 +102,7 @@ internal static partial class EtcdFile
     }
 
     private static bool IsEtcd(YamlNode container) => Text(container, "name") == "etcd"
-        || IsProgram(Text(Items(At(container, "command")).FirstOrDefault()));
+        || Text(Items(At(container, "command")).FirstOrDefault())?.Split('/')[^1] == "etcd";
 
     private static void ReadContainer(YamlNode pod, YamlNode container, EtcdFlags flags)
     {
@@ -147,10 +119,7 @@ internal static partial class EtcdFile
             throw new FormatException("its container has envFrom; list those variables under env in a copy of it");
         var words = Items(At(container, "command")).Concat(Items(At(container, "args")))
             .Select(word => expand(Text(word) ?? "")).ToList();
-        if (words is [var shell, .., ['-', .., 'c'], var script] && shell.EndsWith("sh", StringComparison.Ordinal))
-            words = ShellWords.Lines(script).Select(line => line.SkipWhile(word => !IsProgram(word)))
-                .LastOrDefault(line => line.Any())?.ToList() ?? [];
-        flags.SetArguments(words);
+        flags.SetCommand(At(container, "command") is null ? ["etcd", .. words] : words);
         flags.Mounts = [];
         foreach (var mount in Items(At(container, "volumeMounts")))
         {
@@ -174,12 +143,9 @@ internal static partial class EtcdFile
     [GeneratedRegex(@"(?m)^[ \t]*(export[ \t]+)?(ETCD_\w+|DAEMON_ARGS|ExecStart|Environment)[ \t]*=")]
     private static partial Regex Assignment { get; }
 
-    [GeneratedRegex("(?m)^(kind|apiVersion):")]
+    [GeneratedRegex("(?m)^(kind|apiVersion|services):")]
     private static partial Regex Manifest { get; }
 
     [GeneratedRegex(@"\$\((?<name>\w+)\)")]
     private static partial Regex PodVariable { get; }
-
-    [GeneratedRegex(@"\$(?<name>\w+)|\$\{(?<name>\w+)\}")]
-    private static partial Regex ShellVariable { get; }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Host.Deployment;
+using RecoverKV.Host.Deployment.FromEtcd;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Etcd.Migration;
@@ -9,6 +10,8 @@ namespace RecoverKV.Specs.Etcd.Migration;
 /// <summary><c>init --from-etcd</c>. All samples describe the same member.</summary>
 public sealed class FromEtcdSpec : IDisposable
 {
+    private const string Founder = "ETCD_INITIAL_CLUSTER=a=http://10.0.0.1:2380";
+
     private const string Manifest = """
         apiVersion: v1
         kind: Pod
@@ -217,6 +220,115 @@ public sealed class FromEtcdSpec : IDisposable
             "cannot keep client-cert-allowed-hostname",
             Configuration.Replace("auto-tls: false", "allowed-hostname: [api]"));
         await AssertRefusedAsync("the same name or peer URL", Plain("a", 1), Plain("b", 1));
+    }
+
+    [Theory]
+    [InlineData("services:\n  store:\n    command: etcd --name one", "a Compose file")]
+    [InlineData("services:\n  store:\n    command: |\n      export ETCD_NAME=a", "a Compose file")]
+    [InlineData("cluster-init: true\ndata-dir: /k3s", "not etcd's: it has cluster-init")]
+    [InlineData("name: db1\netcd3:\n  hosts: 10.0.0.1:2379", "not etcd's: it has etcd3")]
+    [InlineData("ETCD_ENDPOINTS=http://10.0.0.1:2379", "not etcd's: it has endpoints")]
+    [InlineData("[Service]\nExecStart=/bin/k3s --data-dir /var/lib/etcd", "/bin/k3s, which is not etcd")]
+    [InlineData("ExecStart=/bin/etcd grpc-proxy start", "not a member")]
+    [InlineData("ETCD_PROXY=on", "not a member")]
+    [InlineData("export ETCD_NAME=a\nexec etcd --enable-v2", "it is a script")]
+    [InlineData("ExecStart=/bin/docker run --env-file /e coreos/etcd:v3", "has --env-file")]
+    [InlineData("ExecStart=/bin/etcd --name etcd-%i", "without variables")]
+    [InlineData("[Service]\nEnvironmentFile=/e\nExecStart=/bin/etcd\n# ETCD_NAME=a", "also reads /e")]
+    public Task A_file_that_does_not_have_a_members_settings_is_refused(string text, string message) =>
+        AssertRefusedAsync(message, text);
+
+    [Theory]
+    [InlineData("ExecStart=-/bin/etcd --name\\\na", "a")]
+    [InlineData("ExecStart=/bin/etcd --name b\n[Service]\nExecStart=\nExecStart=/bin/etcd", "")]
+    [InlineData("Environment=ETCD_NAME=b\nEnvironment=\nEnvironmentFile=/e\nEnvironmentFile=\nExecStart=etcd", "")]
+    [InlineData("Environment=ETCD_NAME=b\nUnsetEnvironment=ETCD_NAME\nExecStart=etcd", "")]
+    [InlineData("Environment=ETCD_NAME=b ETCD_NAME=a\n[Install]\nEnvironment=ETCD_NAME=c", "a")]
+    [InlineData("Environment='N=a b'\nExecStart=/bin/etcd --name ${N}", "a b")]
+    [InlineData("ExecStart=/bin/etcd --logger #x --name \"a\\x2d\\s1%%\"", "a- 1%")]
+    [InlineData("EnvironmentFile=/e\nExecStart=/bin/etcd $UNSET\nETCD_NAME=it's", "it's")]
+    [InlineData("ExecStart=/bin/bash -c \"P=$(nproc) /bin/etcd --name=\\\"${N}\\\"\"\n[Member]\nN=\"a\"", "a")]
+    [InlineData("ExecStart=/bin/su -c '/bin/etcd --name a' etcd", "a")]
+    [InlineData("ExecStart=/bin/env ETCD_NAME=a ionice -c2 /bin/etcd", "a")]
+    [InlineData("ExecStart=/bin/docker run --name etcd -e ETCD_NAME=a coreos/etcd:v3 etcd", "a")]
+    public void A_unit_is_read_by_the_rules_of_systemd(string service, string name)
+    {
+        var flags = new EtcdFlags();
+        new ServiceFile($"[Unit]\nDescription=The shop's etcd\n[Service]\n{service}").AddTo(flags);
+        Assert.Equal(name, flags.Peek("name"));
+    }
+
+    [Fact]
+    public async Task The_wildcard_of_Go_includes_IPv6()
+    {
+        await InitAsync(
+            Plain("a", 1, "ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\nETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381"));
+
+        var node = Load("a");
+        Assert.Equal(("[::]", "[::]", "[::]"), (node.BindHost, node.Etcd.Host, node.Etcd.MetricsListen[0].Host));
+    }
+
+    [Theory]
+    [InlineData("ETCD_CORS=*", "cors is not kept: requests from web pages")]
+    [InlineData("ETCD_FUTURE=false", "future is not kept: etcd 3.4 to 3.6 have no such")]
+    [InlineData("ETCD_FEATURE_GATES=InitialCorruptCheck=true,LeaseCheckpoint=true", "is not kept: a renewed lease")]
+    [InlineData("ETCD_MAX_TXN_OPS=5000", "max-txn-ops is not kept")]
+    [InlineData("ETCD_QUOTA_BACKEND_BYTES=-1", "40% of a node's memory")]
+    [InlineData("ETCD_AUTO_COMPACTION_RETENTION=1", "differ in auto-compaction-retention")]
+    [InlineData("ETCD_ADVERTISE_CLIENT_URLS=https://10.0.0.2:2379", "mix http and https")]
+    [InlineData("ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.1:2382", "a, b share 10.0.0.1")]
+    [InlineData("ETCD_INITIAL_CLUSTER=b=http://10.0.0.7:2380", "has b at 10.0.0.7:2380")]
+    [InlineData("ETCD_INITIAL_CLUSTER=b=http://10.0.0.2:2380", "different clusters")]
+    [InlineData("ETCD_INITIAL_CLUSTER_TOKEN=other", "different clusters")]
+    public async Task What_clients_would_notice_gets_a_warning(string line, string warning)
+    {
+        var run = await InitAsync(Plain("a", 1, $"{Founder}\nETCD_INITIAL_CLUSTER_TOKEN=t"), Plain("b", 2, line));
+
+        Assert.Contains(warning, run.Error);
+        Assert.Equal(ExitCode.Done, run.Code);
+    }
+
+    [Fact]
+    public async Task Harmless_flags_and_a_member_that_joined_later_get_no_warning()
+    {
+        var run = await InitAsync(
+            Plain("a", 1, $"{Founder}\nETCD_ENABLE_V2=false\nETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=5s"),
+            Plain("b", 2, $"{Founder},b=http://10.0.0.2:2380\nETCD_FEATURE_GATES=InitialCorruptCheck=true"));
+
+        Assert.Contains("clients need no certificate", Assert.Single(run.Error.TrimEnd().Split('\n')));
+    }
+
+    [Fact]
+    public async Task The_nodes_can_form_one_cluster()
+    {
+        await AssertRefusedAsync("other machines cannot reach", Plain("a", 1), "ETCD_NAME=b");
+        await AssertRefusedAsync("at most 9", [.. Enumerable.Range(1, 10).Select(i => Plain($"m{i}", i))]);
+
+        var run = await InitAsync(Plain("a", 1), Plain("b", 2, "ETCD_MAX_REQUEST_BYTES=10485760"));
+
+        Assert.Contains("all nodes get the largest", run.Error);
+        Assert.Equal((32 << 20, Load("b").LongestWrite), (Load("a").FrameSize, Load("a").LongestWrite));
+        Assert.Contains("a and c will refuse each other", (await InitAsync(Plain("c", 3))).Error);
+    }
+
+    [Theory]
+    [InlineData(false, "", "--json", true)]
+    [InlineData(true, "y\n", "--json", true)]
+    [InlineData(true, "\n", "--json", false)]
+    [InlineData(true, "", "--yes", true)]
+    public async Task The_loss_of_v2_keys_comes_last_and_is_confirmed_at_a_terminal(
+        bool isTerminal, string answer, string option, bool writes)
+    {
+        await File.WriteAllTextAsync(_folder.File("a"), Plain("a", 1, "ETCD_ENABLE_V2=true"));
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(answer));
+        using var error = new StringWriter();
+
+        var code = await TestedCli.RunAsync(
+            ["init", Cluster, option, "--from-etcd", _folder.File("a")],
+            new Terminal(input, Stream.Null, error) { InputIsTerminal = isTerminal, ErrorIsTerminal = isTerminal });
+
+        Assert.Equal((writes, writes), (code == ExitCode.Done, Directory.Exists(Cluster)));
+        Assert.EndsWith(writes ? "'http://10.0.0.1:2379/v2/keys'" : "nothing was changed", $"{error}".TrimEnd());
     }
 
     private string Cluster => _folder.File("cluster");
