@@ -20,6 +20,7 @@ COPY RecoverKV.Host/RecoverKV.Host.csproj RecoverKV.Host/
 COPY RecoverKV.Host/Native/Native.props RecoverKV.Host/Native/
 COPY packaging packaging
 RUN dotnet restore RecoverKV.Host --use-current-runtime -p:Native=true
+COPY LICENSE ./
 COPY hocon hocon
 COPY RecoverKV.Client RecoverKV.Client
 COPY RecoverKV.Client.Akka RecoverKV.Client.Akka

@@ -63,9 +63,9 @@ else
 fi
 
 echo "Packing $name.tar.gz"
-cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$stage/$name"
+cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md packaging/recoverkv.service "$stage/$name"
 rm -rf "$stage/$name"/docs/samples/*/{bin,obj}
-cp packaging/recoverkv.service packaging/THIRD-PARTY-NOTICES.txt "$stage/$name"
+mv "$stage/$name"/bin/{LICENSE,THIRD-PARTY-NOTICES.txt} "$stage/$name"
 cp packaging/node.conf "$stage/$name/hocon"
 # The manual links to these files by the paths that they have in the repository.
 mkdir "$stage/$name/docker"

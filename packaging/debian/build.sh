@@ -21,7 +21,8 @@ ln -s ../../../lib/recoverkv/docs "$doc/manual"
 {
   cat "$contents/LICENSE"
   echo
-  sed '/^The text of the Apache License/,$d' "$contents/THIRD-PARTY-NOTICES.txt"
+  echo "The third-party software in the program, its copyrights and its licenses are in"
+  echo "/usr/lib/recoverkv/THIRD-PARTY-NOTICES.txt."
   echo "The Apache License 2.0 is in /usr/share/common-licenses/Apache-2.0."
 } > "$doc/copyright"
 printf 'recoverkv (%s) stable; urgency=medium\n\n  * See /usr/lib/recoverkv/CHANGELOG.md.\n\n -- %s  %s\n' \

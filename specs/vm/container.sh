@@ -35,6 +35,7 @@ start() {
 confined() {
   start
   kv put greeting hello
+  on 1 podman exec kv ls /app/{LICENSE,THIRD-PARTY-NOTICES.txt}
   [ "$(on 1 ps -o uid:1= -p "$(inspect .State.Pid)")" = 1654 ]
   on 1 podman exec kv cat /proc/mounts | grep -E '^\S+ / \S+ ro,'
   on 1 podman exec kv curl -s 127.0.0.1:14061/metrics \
