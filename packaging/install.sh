@@ -1,11 +1,12 @@
 #!/bin/sh
-# Installs the node of this bundle on this machine and starts it. Run it as root.
+# Installs the node of this bundle on this machine, checks it and starts it. Run it as root.
 # Usage: install.sh [PACKAGE]    PACKAGE is the .deb or the .tar.gz of RecoverKV, unless that is installed already.
 # On a machine that has this node, it replaces only the certificates and the archive's secrets, which the node reloads
 # without a restart. A node that replaces a member of etcd starts only once it has its data.
 set -eu
+umask 022
 bundle=$(dirname "$0")
-etc=/etc/recoverkv
+etc=/etc/recoverkv data=/var/lib/recoverkv units=/etc/systemd/system program=/opt/recoverkv/bin/recoverkv
 fail() { echo "install.sh: $1" >&2; exit 1; }
 
 # The second line of a certificate holds its random serial number.
@@ -25,7 +26,7 @@ if [ -e $etc/node.conf ]; then
 fi
 
 case ${1-} in
-  '') [ -x /opt/recoverkv/bin/recoverkv ] || fail "RecoverKV is not installed: name its .deb or .tar.gz" ;;
+  '') [ -x $program ] || fail "RecoverKV is not installed: name its .deb or .tar.gz" ;;
   *.deb) DEBIAN_FRONTEND=noninteractive apt-get install -y -q -o APT::Sandbox::User=root "$(realpath "$1")" ;;
   *.tar.gz)
     [ ! -e /opt/recoverkv/bin ] || fail "RecoverKV is installed already: leave out $1, or see docs/operate/upgrading.md"
@@ -34,7 +35,7 @@ case ${1-} in
     tar -xzf "$1" -C /opt/recoverkv --strip-components=1 --no-same-owner
     id recoverkv > /dev/null 2>&1 || useradd --system --user-group --no-create-home --home-dir /var/lib/recoverkv \
       --shell /usr/sbin/nologin recoverkv
-    install -m 644 /opt/recoverkv/recoverkv.service /etc/systemd/system/
+    install -m 644 /opt/recoverkv/recoverkv.service $units/
     ln -sf /opt/recoverkv/bin/recoverkv /usr/local/bin/
     ;;
   *) fail "expected a .deb or a .tar.gz, got $1" ;;
@@ -54,33 +55,92 @@ fi
 # The unit lets the node write only its data directory.
 archive=$(sed -n 's|^recoverkv\.archive\.url = "\(/.*\)"$|\1|p' $etc/node.conf | sed 's/%/%%/g')
 if [ -n "$archive" ]; then
-  install -d -m 755 /etc/systemd/system/recoverkv.service.d
-  printf '[Service]\nReadWritePaths="-%s"\n' "$archive" > /etc/systemd/system/recoverkv.service.d/archive.conf
+  install -d -m 755 $units/recoverkv.service.d
+  printf '[Service]\nReadWritePaths="-%s"\n' "$archive" > $units/recoverkv.service.d/archive.conf
+fi
+
+# An ACL leaves the owner and the group of etcd's files to etcd. A chmod or a new file voids it, so root sets it again
+# before each start, and in a service beside the node. The node itself gets no privilege.
+if [ -s "$bundle/etcd-files" ]; then
+  while read -r file; do
+    [ -f "$file" ] || fail "this machine lacks $file, which etcd's settings name"
+  done < "$bundle/etcd-files"
+  command -v setfacl > /dev/null \
+    || echo "install.sh: install the package acl, or keep etcd's files readable for the user recoverkv yourself" >&2
+  install -m 644 "$bundle/etcd-files" $etc
+  cat > $etc/etcd-files.sh <<'END'
+# Lets the user recoverkv read the files that etcd-files lists. Written by install.sh.
+may() { setpriv --reuid recoverkv --regid recoverkv --init-groups test "-$1" "$2"; }
+grant() {
+  [ "$2" != / ] && ! may "$1" "$2" || return 0
+  grant x "$(dirname "$2")"
+  may "$1" "$2" && return
+  # Other entries are cut to their effective rights, or the new mask would give back what a chmod took.
+  { getfacl -acp "$2" | sed '/^mask:/d; s/[rwx-]*\s*#effective://'; echo "user:recoverkv:$1"; } | setfacl -M - "$2" \
+    && echo "Gave the user recoverkv access to $2"
+}
+command -v setfacl > /dev/null || exit 0
+while read -r file; do
+  [ ! -f "$file" ] || may r "$file" || { grant r "$(realpath "$file")"; grant r "$(realpath -s "$file")"; }
+done < /etc/recoverkv/etcd-files
+END
+  mkdir -p $units/recoverkv.service.d
+  printf '[Unit]\nWants=recoverkv-etcd-files.service\n[Service]\nExecStartPre=-+/bin/sh %s\n' $etc/etcd-files.sh \
+    > $units/recoverkv.service.d/etcd-files.conf
+  cat > $units/recoverkv-etcd-files.service <<END
+[Unit]
+Description=Access of the RecoverKV node to etcd's certificates
+StopWhenUnneeded=true
+[Service]
+ExecStart=/bin/sh -c 'while sleep 2; do sh $etc/etcd-files.sh; done'
+Restart=always
+CapabilityBoundingSet=CAP_DAC_READ_SEARCH CAP_FOWNER CAP_FSETID CAP_SETGID CAP_SETUID
+NoNewPrivileges=true
+ProtectHome=true
+RestrictAddressFamilies=AF_UNIX
+END
+  # The check names a file that remains unreadable.
+  sh $etc/etcd-files.sh || true
 fi
 systemctl daemon-reload
 
-# An ACL leaves the owner and the group of etcd's files to etcd, and outlasts a renewal that writes them in place.
-grant() {
-  runuser -u recoverkv -- test "-$1" "$2" && return
-  command -v setfacl > /dev/null || fail "the user recoverkv cannot read $2; install the package acl, or grant that"
-  setfacl -m "u:recoverkv:$1" "$2"
-}
-let_read() {
-  [ "$(dirname "$2")" = / ] || let_read x "$(dirname "$2")"
-  grant "$1" "$2"
-}
-if [ -f "$bundle/etcd-files" ]; then
-  while read -r file; do
-    [ -f "$file" ] || fail "this machine lacks $file, which etcd's settings name"
-    let_read r "$(realpath "$file")"
-    let_read r "$file"
-  done < "$bundle/etcd-files"
-  if [ ! -e /var/lib/recoverkv/identity ]; then
-    echo "$node is installed, and not started. Copy its restored data to /var/lib/recoverkv, and run this again."
-    echo "To join a cluster that runs already: systemctl enable --now recoverkv"
+# The check runs in a copy of the service, with its drop-ins but without its commands and dependencies.
+check_node() (
+  check="$program node --check --config $etc/node.conf"
+  copy=/run/systemd/system/recoverkv-check.service log=/run/recoverkv-check.log
+  # No empty directory may remain: `scp -r` would put the restored data one level too deep.
+  created=$([ -e $data ] || echo $data)
+  trap 'rm -f $copy $log; [ ! -d "$created" ] || rmdir $data' EXIT
+  trap 'exit 1' HUP INT PIPE TERM
+  if [ ! -d /run/systemd/system ]; then
+    install -d -o recoverkv -g recoverkv -m 700 $data && cd $data && runuser -u recoverkv -- $check
     exit
   fi
-  systemctl --quiet is-active recoverkv || chown -hR recoverkv:recoverkv /var/lib/recoverkv/
+  service=$(systemctl cat recoverkv) || exit
+  {
+    printf '%s\n' "$service" | sed 's/^\s*\[\(Unit\|Install\)\]/[X-\1]/'
+    printf '%s\n' '[Service]' Type=oneshot Restart=no RuntimeDirectoryPreserve=yes SuccessExitStatus= ExecStartPre= \
+      ExecStart= ExecStartPost= ExecStop= ExecStopPost= "ExecStart=$check" \
+      StandardOutput=file:$log StandardError=inherit
+  } | install -m 600 /dev/stdin $copy
+  systemctl daemon-reload
+  systemctl --quiet start recoverkv-check && { cat $log; exit; }
+  grep '' $log >&2 || echo "install.sh: see journalctl -u recoverkv-check" >&2
+  systemctl reset-failed recoverkv-check
+  exit 1
+)
+if [ -f "$bundle/etcd-files" ] && [ -e $data/identity ]; then
+  systemctl --quiet is-active recoverkv || chown -hR recoverkv:recoverkv $data/
+fi
+help=$($program node --help)
+case $help in
+  *' --check '*) check_node || fail "$node has failed its check; correct the cause, and run this again" ;;
+  *) echo "install.sh: $node is not checked, because the installed release has no node --check" >&2 ;;
+esac
+if [ -f "$bundle/etcd-files" ] && [ ! -e $data/identity ]; then
+  echo "$node is installed, and not started. Copy its restored data to $data, and run this again."
+  echo "To join a cluster that runs already: systemctl enable --now recoverkv"
+  exit
 fi
 systemctl enable --now recoverkv
 echo "$node is installed. Its log: journalctl -u recoverkv"
