@@ -70,18 +70,41 @@ if [ -s "$bundle/etcd-files" ]; then
   install -m 644 "$bundle/etcd-files" $etc
   cat > $etc/etcd-files.sh <<'END'
 # Lets the user recoverkv read the files that etcd-files lists. Written by install.sh.
-may() { setpriv --reuid recoverkv --regid recoverkv --init-groups test "-$1" "$2"; }
-grant() {
-  [ "$2" != / ] && ! may "$1" "$2" || return 0
-  grant x "$(dirname "$2")"
-  may "$1" "$2" && return
-  # Other entries are cut to their effective rights, or the new mask would give back what a chmod took.
-  { getfacl -acp "$2" | sed '/^mask:/d; s/[rwx-]*\s*#effective://'; echo "user:recoverkv:$1"; } | setfacl -M - "$2" \
-    && echo "Gave the user recoverkv access to $2"
-}
+may() { setpriv --reuid "$1" --regid "$(id -g "$1")" --init-groups test "-$2" "$3"; }
+# Other users may own parts of the path, and change them meanwhile. So it opens one part at a time, and follows a link
+# only to what the link's owner can read.
+grant() (
+  rest=$1 owners= open=/proc/self/fd/3
+  cd /
+  while [ -n "$rest" ]; do
+    name=${rest%%/*}
+    rest=${rest#"$name"}
+    rest=${rest#/}
+    if [ -L "./$name" ]; then
+      # After the pause, a link that was exchanged and put back has another change time.
+      link=$(stat -c '%u %i %z' "./$name") && sleep 0.1 && rest=$(readlink "./$name")/$rest \
+        && [ "$link" = "$(stat -c '%u %i %z' "./$name")" ] || exit
+      owners="$owners ${link%% *}"
+      case $rest in /*) cd / ;; esac
+      continue
+    fi
+    path=$(realpath -s "./$name") right=r
+    exec 3< "./$name"
+    [ "$(readlink $open)" = "$path" ] || exit
+    [ -f $open ] || { right=x; cd -P $open || exit; }
+    for owner in $owners; do
+      [ "$owner" = 0 ] || may "$owner" $right $open \
+        || { echo "Not following $1: the user $owner owns a link in it, and has no access to $path" >&2; exit 1; }
+    done
+    may recoverkv $right $open && continue
+    # Other entries are cut to their effective rights, or the new mask would give back what a chmod took.
+    { getfacl -acp $open | sed '/^mask:/d; s/[rwx-]*\s*#effective://'; echo "user:recoverkv:$right"; } \
+      | setfacl -M - $open && echo "Gave the user recoverkv access to $path"
+  done
+)
 command -v setfacl > /dev/null || exit 0
 while read -r file; do
-  [ ! -f "$file" ] || may r "$file" || { grant r "$(realpath "$file")"; grant r "$(realpath -s "$file")"; }
+  [ ! -f "$file" ] || may recoverkv r "$file" || grant "$file"
 done < /etc/recoverkv/etcd-files
 END
   mkdir -p $units/recoverkv.service.d

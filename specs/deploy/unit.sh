@@ -33,6 +33,7 @@ renew() {
 }
 serves() { inside "{ openssl s_client -connect 127.0.0.1:2379 < /dev/null || true; } | grep '^subject=.*$1'"; }
 pid() { inside systemctl show -P MainPID recoverkv; }
+as_user() { echo "setpriv --reuid $1 --regid $1 --clear-groups"; }
 
 prepare() {
   inside mkdir $pki
@@ -87,6 +88,17 @@ after_crash() {
   wait_for serves third
 }
 
+links() {
+  inside "umask 077; mkdir /etc/{live,issued}; mv $pki/s.key /etc/issued; ln -s ../issued/s.key /etc/live
+    echo text > /etc/unrelated; $(as_user daemon) ln -s /etc/unrelated $pki/s.key
+    sh /etc/recoverkv/etcd-files.sh || true
+    $(as_user recoverkv) test ! -r /etc/unrelated
+    chmod 600 /etc/issued/s.key; ln -sf /etc/live/s.key $pki"
+  wait_for inside "$(as_user recoverkv) test -r $pki/s.key"
+  inside "chown -hR daemon $pki /etc/{live,issued}; chmod 600 /etc/issued/s.key"
+  wait_for inside "$(as_user recoverkv) test -r $pki/s.key"
+}
+
 check "systemd boots" boot
 check "install.sh checks the node beside etcd, and leaves no data directory" prepare
 check "the check has the restrictions of a drop-in, but not its dependencies" restricted
@@ -94,3 +106,4 @@ check "the node takes etcd's place" move
 check "it starts after a chmod and a chown, and the key's group regains no access" next_start
 check "it takes a key that is renewed by a rename, and passes the check while it runs" while_running
 check "it does so after a crash too" after_crash
+check "a link is followed only to what its owner can read" links
