@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RecoverKV.Host.Deployment.FromEtcd;
 
-/// <summary>Reads a systemd unit with its drop-ins, an environment file, or all of them joined.</summary>
+/// <summary>Reads a systemd unit with its drop-ins, an environment file, all of them joined, or a script.</summary>
 internal sealed partial class ServiceFile
 {
     private readonly Dictionary<string, List<string>> _directives =
@@ -10,8 +10,9 @@ internal sealed partial class ServiceFile
 
     private readonly Dictionary<string, string> _variables = [];
     private readonly bool _hasEnvironmentFile;
+    private readonly string _scriptArguments = "";
 
-    /// <exception cref="FormatException">A quote is not closed, or it is a script.</exception>
+    /// <exception cref="FormatException">A quote is not closed.</exception>
     public ServiceFile(string text)
     {
         var (section, endsWithExample) = ("", false);
@@ -42,9 +43,9 @@ internal sealed partial class ServiceFile
                     ? string.Join(' ', ShellWords.Lines(value).SelectMany(words => words))
                     : Unquoted.Replace(value, "$1").Trim();
             }
-            else if (ScriptCommand.IsMatch(line))
+            else if (entry.Groups["script"].Success)
             {
-                throw new FormatException("it is a script; put etcd's flags into DAEMON_ARGS in a copy of the file");
+                _scriptArguments = value;
             }
         }
 
@@ -83,6 +84,24 @@ internal sealed partial class ServiceFile
         ];
         if (command is []) flags.SetArguments(arguments);
         else flags.SetCommand(arguments);
+        AddScript(expand(expand(_scriptArguments)), flags);
+    }
+
+    // What only the running script knows is an error if the node needs it.
+    private static void AddScript(string text, EtcdFlags flags)
+    {
+        List<string> arguments = [];
+        foreach (var word in ShellWords.Lines(text).SelectMany(line => line).TakeWhile(one => !Operator.IsMatch(one)))
+        {
+            if (word is not ['$', ..]) arguments.Add(word);
+            else if (word != "$@" && arguments is [.., ['-', ..] flag] && !flag.Contains('='))
+                arguments[^1] = $"{flag}={word}";
+            else if (flags.Peek("listen-client-urls") == "") arguments.Add(word);
+            else flags.Warnings.Add($"any flags in {word} are lost");
+        }
+
+        // The name can also come from initial-cluster.
+        flags.SetArguments(arguments.FindAll(word => !word.StartsWith("--name=$", StringComparison.Ordinal)));
     }
 
     // Unlike a shell, systemd has no comments within a line, and has the escapes of C.
@@ -103,6 +122,7 @@ internal sealed partial class ServiceFile
           (?<directive>[A-Z]+[a-z][A-Za-z0-9]*) [ \t]*= (?<value>(?:\\[ \t]*\n(?:[ \t]*[\#;].*\n)*|\\.|.)*)
         | (?<export>export[ \t]+)? (?<variable>\w+) [ \t]*=[ \t]*
           (?<value>(?:"(?:[^"\\]|\\[\s\S])*"|'[^']*')* (?:\\[\s\S]|.)*)
+        | (?<script>(?:(?:exec|nohup)[ \t]+)? (?:[^\s\#;]*/)? etcd) [ \t]+ (?<value>(?:\\\n|.)*)
         | .+)
         """)]
     private static partial Regex Entry { get; }
@@ -127,6 +147,6 @@ internal sealed partial class ServiceFile
     [GeneratedRegex(@"[# ]ETCD_\w+=")]
     private static partial Regex Example { get; }
 
-    [GeneratedRegex(@"^((exec|nohup)\s+)?(\S*/)?etcd\s+[-\\]")]
-    private static partial Regex ScriptCommand { get; }
+    [GeneratedRegex("^[0-9]?[<>|&;]")]
+    private static partial Regex Operator { get; }
 }
