@@ -3,6 +3,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
 using RecoverKV.Server;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host;
 
@@ -23,7 +24,7 @@ internal static class Failures
     public static int CodeOf(Exception failure) => failure switch
     {
         UsageException or InvalidRequestException or InvalidSettingsException => ExitCode.Usage,
-        UnencryptedPasswordException => ExitCode.Usage,
+        UnencryptedPasswordException or ArchiveChoiceException => ExitCode.Usage,
         MembershipException { Reason: MembershipError.Invalid or MembershipError.UnknownNode } => ExitCode.Usage,
         SpaceException { Reason: SpaceError.Invalid } => ExitCode.Usage,
         OutcomeUnknownException => ExitCode.Unknown,
@@ -45,7 +46,7 @@ internal static class Failures
         UserManagementException => WithoutNotDone(failure.Message).TrimEnd('.'),
         NotDoneException => $"not applied: {WithoutNotDone(failure.Message)}",
         OutcomeUnknownException => $"outcome unknown: {failure.Message}",
-        UsageException or CommandFailedException => failure.Message,
+        UsageException or CommandFailedException or ArchiveChoiceException or BadCatalogueException => failure.Message,
         _ => FailureText.Describe(failure),
     });
 

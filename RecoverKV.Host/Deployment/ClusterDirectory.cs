@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Certificates;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Deployment;
 
@@ -13,7 +14,7 @@ namespace RecoverKV.Host.Deployment;
 internal sealed class ClusterDirectory(string path, int days)
 {
     /// <summary>The subdirectories that are not bundles of nodes.</summary>
-    public const string Admin = "admin", Prometheus = "prometheus";
+    public const string Admin = ImportedUsers.InitAdmin, Prometheus = ImportedUsers.InitPrometheus;
 
     private const string SharedSettings = "settings.conf", Script = "install.sh", EtcdFiles = "etcd-files";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;

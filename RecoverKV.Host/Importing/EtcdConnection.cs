@@ -5,9 +5,10 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
-using RecoverKV.Host.Records;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Api;
+using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Importing;
 
@@ -18,7 +19,7 @@ namespace RecoverKV.Host.Importing;
 /// <param name="login">The user and password, if any.</param>
 /// <param name="timeout">The time limit of each call.</param>
 internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, AuthenticateRequest? login, TimeSpan timeout)
-    : IDisposable
+    : IEtcdConnection, IDisposable
 {
     private const int MaxAttempts = 5;
     private const int MaxErrorLength = 300;
@@ -28,13 +29,10 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
     private volatile string? _token, _certificateError;
     private volatile bool _hasResponded;
 
-    /// <summary>The endpoint, for messages.</summary>
     public string Name => $"{endpoint.Scheme}://{endpoint.Host}:{endpoint.Port}";
 
     private GrpcChannel Channel => LazyInitializer.EnsureInitialized(ref _channel, Connect);
 
-    /// <summary>Calls a method, such as <c>KV/Range</c>.</summary>
-    /// <exception cref="ImportException">The call failed.</exception>
     public async Task<T> CallAsync<T>(string method, IMessage request, CancellationToken cancellation)
         where T : class, IMessage<T>, new()
     {

@@ -2,6 +2,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Records;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Loading;
 

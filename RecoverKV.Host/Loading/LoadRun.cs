@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Loading;
 

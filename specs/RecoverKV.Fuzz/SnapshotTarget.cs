@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Importing;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Server.Etcd.Snapshots;
+using RecoverKV.Server.Importing;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Fuzz;

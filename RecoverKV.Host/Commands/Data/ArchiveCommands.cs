@@ -1,10 +1,10 @@
 using System.CommandLine;
-using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands;
 
@@ -88,10 +88,27 @@ internal static class ArchiveCommands
             var isPool = parsed.GetValue(allSpaces);
             if (isPool) SpaceOption.Refuse(parsed, "--all-spaces does not apply to a single key space");
             using var progress = new StepProgress(terminal);
-            return await options.UseAsync(parsed, parsed.GetRequiredValue(url), (archive, coverage) =>
+            return await options.UseAsync(parsed, parsed.GetRequiredValue(url), async (archive, coverage) =>
             {
-                var run = new ArchiveVerification(terminal, parsed, progress, coverage, parsed.GetValue(all));
-                return isPool ? run.OfPoolAsync(archive, cancellation) : run.OfSpaceAsync(archive, cancellation);
+                if (isPool)
+                {
+                    var failures = await PoolArchiveCheck.RunAsync(
+                        archive, coverage, parsed.GetValue(all), progress, Print, cancellation);
+                    progress.Clear();
+                    return BackupText.ReportUnverified(terminal, parsed, failures);
+                }
+
+                var problems = await ArchiveCheck.RunAsync(
+                    archive, parsed.GetValue(all), progress.Show, (from, to) => Print(null, from, to), cancellation);
+                problems.ForEach(progress.Report);
+                coverage.Report(progress);
+                return problems.Count == 0 ? ExitCode.Done : ExitCode.NotDone;
+
+                void Print(string? space, Point start, Replay replay)
+                {
+                    progress.Clear();
+                    BackupText.Print(terminal, parsed, coverage, space, start, replay);
+                }
             }, cancellation);
         });
         return command;
@@ -130,31 +147,11 @@ internal static class ArchiveCommands
         return command;
     }
 
-    // In place, which keeps the owner, the mode and any link. The draft has all keys until that is durable.
-    private static void Overwrite(string path, string draft)
-    {
-        FileSync.Flush(draft);
-        using (var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
-        {
-            file.Write(File.ReadAllBytes(draft));
-            file.SetLength(file.Position);
-            FileSync.Flush(file);
-        }
-
-        File.Delete(draft);
-    }
-
     private static string WriteKey(string path, bool rotates)
     {
         try
         {
-            if (rotates) KeyRing.Load(path);
-            var text = KeyRing.Generate() + (rotates ? TextFile.Read(path) : "");
-            var draft = $"{path}.{Guid.NewGuid():N}";
-            using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
-            if (rotates) Overwrite(path, draft);
-            else DurableFiles.Publish(draft, path, overwrite: false);
-            return KeyRing.Load(path).CurrentId;
+            return KeyRing.Write(path, rotates).CurrentId;
         }
         catch (Exception e) when (e is ArchiveException or IOException or UnauthorizedAccessException)
         {

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Stores;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands;
 

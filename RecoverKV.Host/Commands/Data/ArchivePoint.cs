@@ -4,6 +4,7 @@ using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands;
 

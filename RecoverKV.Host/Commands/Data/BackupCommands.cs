@@ -7,9 +7,10 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.PoolData;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Loading;
 using RecoverKV.Server;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Commands;
@@ -67,7 +68,12 @@ internal static class BackupCommands
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);
-            if (new PoolBackup(name) is { Exists: true } pool) return pool.VerifyAll(terminal, parsed);
+            if (new PoolBackup(name) is { Exists: true } pool)
+            {
+                var failures = Run(() => pool.VerifyAll((of, copy) => BackupText.Print(terminal, parsed, of, copy)));
+                return BackupText.ReportUnverified(terminal, parsed, failures);
+            }
+
             await BackupStreams.ReadAsync(terminal, name, null, (path, given) =>
             {
                 var info = Backup.Verify(path);

@@ -1,6 +1,6 @@
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Commands.Data;
-using RecoverKV.Host.Importing;
+using RecoverKV.Server.Backups;
+using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Commands;
 
@@ -71,6 +71,7 @@ internal static class BackupStreams
             {
                 if (isPiped) await SaveAsync(isInput ? terminal.Input : null, name, given, ended);
                 var isCompressed = BackupInput.IsCompressed(EtcdDatabase.StartOf(given));
+                AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
                 if (isCompressed) await BackupInput.ExpandAsync(given, expanded, ended);
                 use(AsBackup(terminal, isCompressed ? expanded : given, converted, ended), new FileInfo(given));
                 return ExitCode.Done;

@@ -4,7 +4,7 @@ using System.Text;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.PoolData;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Etcd.Snapshots;
 
 namespace RecoverKV.Host.Commands;

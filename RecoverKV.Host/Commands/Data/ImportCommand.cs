@@ -4,7 +4,10 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Importing;
+using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Commands;
 
@@ -37,10 +40,12 @@ internal static class ImportCommand
             var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(parsed.GetRequiredValue(folder)));
             var options = OptionsOf(parsed.GetValue(settings) ?? []);
             using var etcd = source.Connect(parsed);
-            var run = new ImportRun(terminal, etcd, options, target, names, bumpRevision.ValueOf(parsed));
+            using var progress = new StepProgress(terminal);
+            var run = new ImportRun(progress, etcd, options, target, names, bumpRevision.ValueOf(parsed));
             if (intoSpace.Read(parsed, terminal.Input, folder, nodes) is { } space)
             {
-                SpaceText.Print(terminal, parsed, await RunAsync(end => run.IntoSpaceAsync(space, end), cancellation));
+                var result = await RunAsync(end => IntoSpaceAsync(terminal, progress, run, space, end), cancellation);
+                SpaceText.Print(terminal, parsed, result);
                 return ExitCode.Done;
             }
 
@@ -56,6 +61,26 @@ internal static class ImportCommand
             return ExitCode.Done;
         });
         return command;
+    }
+
+    private static async Task<PoolResult> IntoSpaceAsync(
+        Terminal terminal, StepProgress progress, ImportRun run, NewSpace space, CancellationToken cancellation)
+    {
+        await using var client = await space.ConnectAsync(cancellation);
+        var change = await space.PlanAsync(client, await client.ListSpacesAsync(cancellation), cancellation);
+        using var scratch = new ScratchDirectory(null);
+        var backup = scratch.File("backup.rkv");
+        var copied = await run.CopyAsync(backup, cancellation);
+        if (!copied.Access.IsEmpty)
+            progress.Report(
+                "warning: the users are copied without passwords, and authentication is disabled unless the space "
+                + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
+        await using var file = File.OpenRead(backup);
+        var command = change.Command with { FileBytes = EvictionGuard.FileBytesOf(backup) };
+        var shown = await EvictionGuard.ConfirmAsync(terminal, client, command, cancellation);
+        var result = await client.UploadAsync(command, file, copied.Bump, cancellation);
+        Warnings.Print(terminal, result.Warnings?.Except(shown));
+        return result;
     }
 
     private static ProtocolOptions OptionsOf(string[] settings) =>

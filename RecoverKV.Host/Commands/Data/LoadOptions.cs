@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Commands;
 

@@ -4,9 +4,9 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
-using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands;
 
@@ -101,25 +101,12 @@ internal sealed class RestoreCommand
             await _point.ReadAsync(given.Parsed, given.Source, progress, null, cancellation, SpaceName.Default);
         var plan = given with { Bump = bump.Above(replay.Info, reached), Coverage = coverage };
         progress.Show("writing the data directories", 0);
-        BackupCommands.Run(() =>
+        BackupCommands.Run(() => replay.UseBackup(plan.Target, withHistory: bump.Keeps, file =>
         {
-            var (created, file) =
-                (DurableFiles.FirstMissing(plan.Target), Path.Combine(plan.Target, "restore.partial"));
-            DurableFiles.CreateDirectory(plan.Target);
-            try
-            {
-                CheckpointFile.Delete(file);
-                replay.Save(file, withHistory: bump.Keeps, cancellation);
-                var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
-                progress.Clear();
-                Report(plan, file, restored, replay.Point);
-            }
-            finally
-            {
-                CheckpointFile.Delete(file);
-                DurableFiles.DeleteEmpty(plan.Target, created);
-            }
-        });
+            var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
+            progress.Clear();
+            Report(plan, file, restored, replay.Point);
+        }, cancellation));
         return ExitCode.Done;
     }
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Commands.Changes;
-using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands.Data;
 

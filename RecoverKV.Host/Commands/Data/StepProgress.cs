@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using RecoverKV.Host.Loading;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Snapshots;
 
 namespace RecoverKV.Host.Commands;
 
 /// <summary>Shows the steps of a long command on standard error: in one line on a terminal, and otherwise in a new line
 /// every few seconds. Thread-safe.</summary>
-internal sealed class StepProgress(Terminal terminal) : IDisposable
+internal sealed class StepProgress(Terminal terminal) : IStepProgress, IDisposable
 {
     private readonly LoadProgress _line = new(terminal.Error, terminal.ErrorIsTerminal);
     private readonly Stopwatch _sinceShown = Stopwatch.StartNew();
@@ -35,7 +36,9 @@ internal sealed class StepProgress(Terminal terminal) : IDisposable
         Show(step, share);
     };
 
-    /// <summary>Prints a line that stays.</summary>
+    public Task<T> CountAsync<T>(long total, Func<long> done, Func<Task<T>> work) =>
+        LoadProgress.ShowAsync(terminal, total, done, done, work);
+
     public void Report(string message)
     {
         lock (_gate) _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));

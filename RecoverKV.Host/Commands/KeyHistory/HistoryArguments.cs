@@ -1,8 +1,8 @@
 using System.CommandLine;
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
 

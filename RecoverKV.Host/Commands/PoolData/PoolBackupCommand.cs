@@ -3,6 +3,8 @@ using System.CommandLine;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Data;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Common;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
@@ -41,7 +43,7 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
             _backup.FileOf(SpaceName.Default),
             path => BackupCommands.CreateAsync(terminal, client, null, path, cancellation));
         var (root, spaces) = BackupCommands.Run(_backup.VerifyDefault);
-        PoolBackup.Print(terminal, parsed, SpaceName.Default, root);
+        BackupText.Print(terminal, parsed, SpaceName.Default, root);
 
         var failures = new ConcurrentQueue<SpaceFailure>(listed.Where(space => space.IsOrphaned)
             .Select(space => new SpaceFailure(space.Name, "it has orphaned replicas; see `recoverkv pool adopt`")));
@@ -51,7 +53,8 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
             var info = listed.FirstOrDefault(other => other.Name == space.Name && !other.IsOrphaned);
             if (await TryBackUpAsync(space, info, token) is { } problem) failures.Enqueue(new(space.Name, problem));
         });
-        return SpaceFailure.Report(terminal, parsed, failures, "the backup lacks") ? ExitCode.Negative : ExitCode.Done;
+        var isPartial = BackupText.ReportFailures(terminal, parsed, failures, "the backup lacks");
+        return isPartial ? ExitCode.Negative : ExitCode.Done;
     }
 
     // Returns why no replica has given a backup. The listing may be outdated, so it only orders the attempts.
@@ -67,7 +70,7 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
                 var parts = RelayedBackup.ReadAsync(client, space.Name, node, cancellation);
                 await BackupWriter.SaveAsync(_backup.FileOf(space.Name), path => BackupWriter.WriteAsync(parts, path));
                 var copy = await OwnThread.Run(() => _backup.Verify(space), cancellation);
-                lock (_output) PoolBackup.Print(terminal, parsed, space.Name, copy);
+                lock (_output) BackupText.Print(terminal, parsed, space.Name, copy);
                 return null;
             }
             catch (RecoverKvException e)

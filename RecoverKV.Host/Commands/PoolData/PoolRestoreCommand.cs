@@ -4,6 +4,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands.PoolData;
 
@@ -58,7 +59,7 @@ internal sealed class PoolRestoreCommand
             if (restored[0].Source is { Bump: 0 } kept) BumpRevisionOption.Report(_terminal, kept.Info, 0);
             else if (restored[0].Source is { Point: null } file)
                 Warnings.Print(_terminal, [RevisionBump.Warning(file.Bump)]);
-            if (!SpaceFailure.Report(_terminal, parsed, failures, "the pool is restored, but without"))
+            if (!BackupText.ReportFailures(_terminal, parsed, failures, "the pool is restored, but without"))
                 return ExitCode.Done;
             _terminal.Error.WriteLine($"{Failures.Prefix}once it runs, add each from a source and point that has it:");
             foreach (var failure in failures)

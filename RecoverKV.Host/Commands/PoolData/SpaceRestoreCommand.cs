@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
+using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands.PoolData;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RecoverKV.Host.Records.Parsers;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Detection;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using RecoverKV.Host.Records.Detection;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Parsers;
 

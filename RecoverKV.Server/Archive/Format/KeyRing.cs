@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Server.Archive.Format;
 
@@ -37,8 +39,34 @@ internal sealed class KeyRing
         return $"# RecoverKV archive key {IdOf(key)}\n{Convert.ToHexStringLower(key)}\n";
     }
 
+    /// <summary>Creates a key file, or puts a new key before those of an existing one.</summary>
+    public static KeyRing Write(string path, bool rotates)
+    {
+        if (rotates) Load(path);
+        var text = Generate() + (rotates ? TextFile.Read(path) : "");
+        var draft = $"{path}.{Guid.NewGuid():N}";
+        using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
+        if (rotates) Overwrite(path, draft);
+        else DurableFiles.Publish(draft, path, overwrite: false);
+        return Load(path);
+    }
+
     /// <summary>The key with this id; null if there is none.</summary>
     public byte[]? Find(string id) => _keys.Find(key => key.Id == id).Key;
+
+    // In place, which keeps the owner, the mode and any link. The draft has all keys until that is durable.
+    private static void Overwrite(string path, string draft)
+    {
+        FileSync.Flush(draft);
+        using (var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            file.Write(File.ReadAllBytes(draft));
+            file.SetLength(file.Position);
+            FileSync.Flush(file);
+        }
+
+        File.Delete(draft);
+    }
 
     private static string IdOf(byte[] key) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(key, "recoverkv archive key id"u8), 0, IdBytes);

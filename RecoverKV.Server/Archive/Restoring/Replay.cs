@@ -96,6 +96,24 @@ internal sealed class Replay(ClusterArchive archive)
         Backup.Write(path, State, Info, cancellation);
     }
 
+    /// <summary>Runs an action on a temporary backup of the state, in the target directory of a restore.</summary>
+    public void UseBackup(string directory, bool withHistory, Action<string> use, CancellationToken cancellation)
+    {
+        var (created, file) = (DurableFiles.FirstMissing(directory), Path.Combine(directory, "restore.partial"));
+        DurableFiles.CreateDirectory(directory);
+        try
+        {
+            CheckpointFile.Delete(file);
+            Save(file, withHistory, cancellation);
+            use(file);
+        }
+        finally
+        {
+            CheckpointFile.Delete(file);
+            DurableFiles.DeleteEmpty(directory, created);
+        }
+    }
+
     /// <summary>Checks the state against what an object records for its uid.</summary>
     public void Compare(ObjectName name, long revision, ulong digest)
     {

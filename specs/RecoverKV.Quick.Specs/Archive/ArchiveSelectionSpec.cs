@@ -1,6 +1,6 @@
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Specs.Archive;

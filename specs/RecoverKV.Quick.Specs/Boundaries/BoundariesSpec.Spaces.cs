@@ -20,6 +20,9 @@ public sealed partial class BoundariesSpec
             "No other space may take its name."),
         new("Server/Spaces/Planning/Impact.cs Server/Spaces/Hosting/NodeReporter.cs Server/Monitoring/SpaceGauges.cs",
             "Plans and reports add it to the spaces of the catalogue."),
+        new("Server/Backups/ArchivedSpaces.cs Server/Backups/PoolBackup.cs Server/Backups/PoolHistory.cs "
+            + "Server/Backups/PoolRestore.cs Server/Backups/PurgeGuard.cs",
+            "They run outside a node, and find the catalogue in its backup or archive."),
     ];
 
     [Fact]

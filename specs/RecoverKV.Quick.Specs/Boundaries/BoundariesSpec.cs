@@ -60,6 +60,8 @@ public sealed partial class BoundariesSpec
             ("ActorApi", "Store Spaces"),
             ("Etcd", "Common Web Store Spaces Monitoring"),
             ("Http", "Common Web Store Spaces Monitoring"),
+            ("Importing", "Common Etcd"),
+            ("Backups", "Common Archive Spaces"),
             ("Spaces/Fronts", "Web Store Spaces Etcd Http"),
             (".", "Common Web Store Archive Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts"),
             ("Hosting", "."),

@@ -4,8 +4,8 @@ using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Importing;
 using RecoverKV.Server.Etcd.Snapshots;
+using RecoverKV.Server.Importing;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 using Api = RecoverKV.Server.Etcd.Api;
 

@@ -3,7 +3,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Commands.Data;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Etcd.Snapshots;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Monitoring;

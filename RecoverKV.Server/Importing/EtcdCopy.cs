@@ -2,11 +2,10 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Records;
-using RecoverKV.Server;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>Writes etcd's keys at one revision, its leases and its users as a backup. A key keeps its revisions and
 /// its version, and its mod revision becomes its uid.</summary>

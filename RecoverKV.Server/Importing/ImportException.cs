@@ -1,6 +1,6 @@
 using Grpc.Core;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>An import cannot be completed; the message gives the cause.</summary>
 internal sealed class ImportException(string message, Exception? inner = null) : Exception(message, inner)

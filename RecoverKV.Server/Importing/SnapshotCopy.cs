@@ -7,7 +7,7 @@ using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>Converts etcd's database into a backup. As in <see cref="EtcdCopy"/>, a key's mod revision becomes its uid.
 /// Use it once.</summary>

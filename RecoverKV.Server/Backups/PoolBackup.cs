@@ -1,10 +1,9 @@
-using System.CommandLine;
 using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>A directory with a backup <c>NAME.rkv</c> of each key space. That of the default space has the catalogue,
 /// which says what a complete one contains.</summary>
@@ -37,17 +36,18 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
                 $"{file} is a backup of cluster {info.Cluster}, but the catalogue has {space.Cluster} for this space");
     }
 
-    /// <summary>Verifies and prints all files, and returns the exit code.</summary>
-    public int VerifyAll(Terminal terminal, ParseResult parsed)
+    /// <summary>Verifies all files, and returns the spaces that fail.</summary>
+    /// <exception cref="BadBackupException">The default space's file is missing or damaged.</exception>
+    public List<SpaceFailure> VerifyAll(Action<string, SpaceCopy> verified)
     {
-        var (root, spaces) = BackupCommands.Run(VerifyDefault);
-        Print(terminal, parsed, SpaceName.Default, root);
+        var (root, spaces) = VerifyDefault();
+        verified(SpaceName.Default, root);
         var failures = FindUnrecorded(spaces);
         foreach (var space in spaces.Open)
         {
             try
             {
-                Print(terminal, parsed, space.Name, Verify(space));
+                verified(space.Name, Verify(space));
             }
             catch (BadBackupException e)
             {
@@ -55,15 +55,8 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
             }
         }
 
-        return SpaceFailure.Report(terminal, parsed, failures, "not verified:") ? ExitCode.NotDone : ExitCode.Done;
+        return failures;
     }
-
-    public static void Print(Terminal terminal, ParseResult parsed, string space, SpaceCopy copy) =>
-        JsonOutput.Print(terminal, parsed, $"{copy.File}: {BackupCommands.Describe(copy.Info)}", json =>
-        {
-            json.WriteString("space", space);
-            BackupCommands.WriteFile(json, copy.File, new FileInfo(copy.File).Length, copy.Info);
-        });
 
     /// <inheritdoc/>
     public Task<(SpaceCopy Copy, RecordedSpaces Spaces)> ReadDefaultAsync(

@@ -1,11 +1,10 @@
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>Decides which archives a pool may purge. A name proves nothing: another pool at the same URL may have a
 /// live space of that name.</summary>
@@ -21,7 +20,7 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
     /// archive can refute that, but not prove it.</summary>
     public bool IsForced { get; init; }
 
-    /// <exception cref="CommandFailedException">None may be purged, or the name can mean several.</exception>
+    /// <exception cref="ArchiveException">None may be purged, or the name can mean several.</exception>
     public async Task<List<ClusterArchive>> ChooseAsync(List<ClusterArchive> archives, CancellationToken cancellation)
     {
         var name = archives[0].Space;
@@ -50,7 +49,7 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
         await CheckGoneAsync(archives[0], pools, cancellation);
         return [archives[0]];
 
-        async Task<CommandFailedException> RefusalAsync(string why) =>
+        async Task<ArchiveException> RefusalAsync(string why) =>
             new(IsNamed ? why : $"{why}; {await ArchiveSelection.ListAsync(archives, cancellation)}");
     }
 
@@ -62,7 +61,7 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
     {
         if (await Generation.ReadAsync(pools.Where(one => one.Cluster == pool.Own.Cluster), cancellation)
             is not [var own])
-            throw new CommandFailedException("this pool does not write to that archive, and cannot purge it by force");
+            throw new ArchiveException("this pool does not write to that archive, and cannot purge it by force");
         var since = Math.Max(own.Start.Time, (time.GetUtcNow() - Silence).ToUnixTimeMilliseconds());
         // Spaces that have survived a restore in place are in both catalogues.
         var related = FormerPoolsOf(archive)
@@ -71,7 +70,7 @@ internal sealed class PurgeGuard(PoolHistory pool, TimeProvider time)
             .Where(other => !pool.Own.All.Exists(space => space.Cluster == other.Cluster));
         var stores = await Generation.ReadAsync(related.Prepend(archive).DistinctBy(one => one.Cluster), cancellation);
         if (stores.Find(one => one.End.Time > since) is { } active)
-            throw new CommandFailedException(
+            throw new ArchiveException(
                 $"the pool of that store may still run: {active.Archive.Space}/{active.Cluster} was written at "
                 + $"{Point.Show(active.End.Time)}, after this pool began. It can be purged a day after the last write");
     }

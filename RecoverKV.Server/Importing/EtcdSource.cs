@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using RecoverKV.Host.Records;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>The reads that an import makes of etcd.</summary>
-internal sealed class EtcdSource(EtcdConnection etcd)
+internal sealed class EtcdSource(IEtcdConnection etcd)
 {
     private const string Range = "KV/Range";
     private const int LeaseRequestsInFlight = 64;

@@ -1,7 +1,7 @@
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>
 /// The leases of an import, by their ids in etcd. etcd keeps no history of leases, so they are read as they are now,

@@ -2,7 +2,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>A verified backup file, the bump of its revision, and its point if it comes from an archive.</summary>
 internal sealed record SpaceCopy(string File, BackupInfo Info, long Bump, Point? Point = null);

@@ -1,9 +1,9 @@
-using System.Text.Json;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Stores;
+using RecoverKV.Server.Common;
 
-namespace RecoverKV.Host.Commands.Data;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>The key space that a command reads from an archive, and those that it leaves out.</summary>
 /// <param name="Space">The one that it reads.</param>
@@ -29,15 +29,8 @@ internal sealed record ArchiveCoverage(string Space, IReadOnlyList<string>? Othe
         }
     }
 
-    public void Report(StepProgress progress)
+    public void Report(IStepProgress progress)
     {
         if (Note is not null) progress.Report($"note: {Note}");
-    }
-
-    public void Write(Utf8JsonWriter json)
-    {
-        json.WriteString("space", Space);
-        if (Others is null) json.WriteNull("otherSpaces");
-        else json.WriteStrings("otherSpaces", Others);
     }
 }

@@ -2,7 +2,10 @@ using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.Data;
+namespace RecoverKV.Server.Backups;
+
+/// <summary>What the operator has given does not select exactly one store of an archive.</summary>
+internal sealed class ArchiveChoiceException(string message) : Exception(message);
 
 /// <summary>Resolves the name of a key space, with an optional time, to one store of an archive.</summary>
 /// <param name="Space">The name.</param>
@@ -14,9 +17,9 @@ internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Own, Lis
     private static readonly TimeSpan ShortRetention = TimeSpan.FromHours(1);
 
     /// <summary>Without a pool's records, a name resolves only if it has one store.</summary>
-    /// <exception cref="UsageException">There are several.</exception>
+    /// <exception cref="ArchiveChoiceException">There are several.</exception>
     public static async Task<ClusterArchive> OnlyAsync(List<ClusterArchive> archives, CancellationToken cancellation) =>
-        archives is [var only] ? only : throw new UsageException(await ListAsync(archives, cancellation));
+        archives is [var only] ? only : throw new ArchiveChoiceException(await ListAsync(archives, cancellation));
 
     /// <summary>The last of some stores if each has replaced the previous one; null if their name was reused.</summary>
     public static SpaceRecord? LastOfOneSpace(List<SpaceRecord> records)
@@ -36,13 +39,13 @@ internal sealed record ArchiveSelection(string Space, List<SpaceRecord> Own, Lis
             + $"{option} ID";
     }
 
-    /// <exception cref="UsageException">The records do not decide it.</exception>
+    /// <exception cref="ArchiveChoiceException">The records do not decide it.</exception>
     public async Task<ClusterArchive> ChooseAsync(
         List<ClusterArchive> archives, DateTimeOffset? time, CancellationToken cancellation) =>
         archives is [var only] && !Own.Exists(space => space.Cluster == only.Cluster)
             ? only
             : Choose(await Generation.ReadAsync(archives, cancellation), time?.ToUnixTimeMilliseconds())?.Archive
-                ?? throw new UsageException(
+                ?? throw new ArchiveChoiceException(
                     $"the pool's records do not say which store is meant; {await ListAsync(archives, cancellation)}");
 
     /// <summary>The store that had the name at a time, or that has it now; null if that is uncertain.</summary>

@@ -2,9 +2,10 @@ using System.Collections.Concurrent;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>A key space in a <see cref="NewPool"/>, with its new cluster id.</summary>
 internal sealed record RestoredSpace(string Name, Guid Cluster, string[] Nodes, SpaceCopy Source);
@@ -17,7 +18,7 @@ internal static class PoolRestore
     private const int AtOnce = 16;
 
     public static async Task<(List<RestoredSpace> Restored, List<SpaceFailure> Failures)> RunAsync(
-        IPoolSource source, NewPool pool, StepProgress progress, CancellationToken cancellation)
+        IPoolSource source, NewPool pool, IStepProgress progress, CancellationToken cancellation)
     {
         var (root, recorded) = await source.ReadDefaultAsync(pool.TemporaryFile(SpaceName.Default), cancellation);
         var cluster = pool.WriteDefault(root);

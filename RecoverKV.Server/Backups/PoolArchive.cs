@@ -1,18 +1,18 @@
 using System.Threading.RateLimiting;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Spaces;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>An archive as the source of a pool. Spaces are replayed in memory, so their quotas decide how many are
 /// read at once.</summary>
 internal sealed class PoolArchive(
     ClusterArchive root, ArchiveCoverage coverage, Target target, RevisionBump bump, IReadOnlyList<Guid> chosen,
-    StepProgress progress) : IPoolSource, IDisposable
+    IStepProgress progress) : IPoolSource, IDisposable
 {
     // The rest is for the key history, the objects that are read ahead, and garbage.
     private static readonly int BudgetMiB = (int)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3 >> 20);
@@ -64,11 +64,12 @@ internal sealed class PoolArchive(
         {
             var clusters = await root.SiblingsAsync(space.Name, cancellation);
             if (clusters.Count(archive => unused.Remove(archive.Cluster)) > 1)
-                throw new UsageException($"{ArchivedSpaces.ChoiceOption}: expected only one cluster of {space.Name}");
+                throw new ArchiveChoiceException(
+                    $"{ArchivedSpaces.ChoiceOption}: expected only one cluster of {space.Name}");
         }
 
         if (unused.Count > 0)
-            throw new UsageException(
+            throw new ArchiveChoiceException(
                 $"{ArchivedSpaces.ChoiceOption}: none of the catalogue's key spaces has an archive of {unused[0]}");
     }
 

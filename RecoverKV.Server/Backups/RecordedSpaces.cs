@@ -8,7 +8,10 @@ using RecoverKV.Server.Spaces.Control;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
+
+/// <summary>A record of the catalogue cannot be decoded.</summary>
+internal sealed class BadCatalogueException(string message) : Exception(message);
 
 /// <summary>The key spaces that a default space's keys record, including deleted and unfinished ones.</summary>
 internal sealed class RecordedSpaces
@@ -22,7 +25,7 @@ internal sealed class RecordedSpaces
         }
         catch (JsonException e)
         {
-            throw new CommandFailedException($"the catalogue of key spaces cannot be read: {e.Message}");
+            throw new BadCatalogueException($"the catalogue of key spaces cannot be read: {e.Message}");
         }
     }
 

@@ -5,7 +5,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>The data directories of a restored pool. They appear only when all are complete. Several spaces can be
 /// written at once.</summary>

@@ -2,11 +2,10 @@ using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Spaces;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Spaces.Control;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>What a running pool knows about its stores, past and present.</summary>
 /// <param name="Own">Its catalogue.</param>

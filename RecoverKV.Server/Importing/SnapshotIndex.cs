@@ -3,11 +3,11 @@ using System.Text;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Host.Records;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>Where a version of a key is in etcd's database. The default stands for an absent key.</summary>
 internal readonly record struct VersionPlace(long Offset, int Length);

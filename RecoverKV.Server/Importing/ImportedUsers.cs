@@ -5,13 +5,12 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Deployment;
-using RecoverKV.Host.Records;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>
 /// etcd's roles and users, as the state of a new cluster. What cannot be copied exactly is left out with a warning, so
@@ -19,6 +18,9 @@ namespace RecoverKV.Host.Importing;
 /// </summary>
 internal sealed class ImportedUsers
 {
+    /// <summary>The users for whom <c>init</c> makes certificates. etcd may have users of the same names.</summary>
+    public const string InitAdmin = "admin", InitPrometheus = "prometheus";
+
     private readonly List<string> _warnings = [];
     private AccessState _state = AccessState.Empty;
 
@@ -37,8 +39,8 @@ internal sealed class ImportedUsers
             var (state, effect) = _state.IsEnabled
                 ? ("authentication is enabled, with etcd's users", "add their administrator")
                 : (open, LacksRoot(Principal.Root) ? "cannot enable it, because root lacks its role" : "enable it");
-            var namesake = LacksRoot(ClusterDirectory.Admin)
-                ? $". etcd's user {ClusterDirectory.Admin} does not get the role root, so use `init --admin root`"
+            var namesake = LacksRoot(InitAdmin)
+                ? $". etcd's user {InitAdmin} does not get the role root, so use `init --admin root`"
                 : "";
             return $"note: {state}. In a default key space, nodes with `members` and auth.initial-root {effect}"
                 + namesake;
@@ -51,7 +53,7 @@ internal sealed class ImportedUsers
     /// <summary>Reads them from a running etcd, as they are now. It does not reveal passwords, so the users have none,
     /// and authentication is disabled.</summary>
     /// <exception cref="ImportException">etcd cannot be read.</exception>
-    public async Task ReadAsync(EtcdConnection etcd, CancellationToken cancellation)
+    public async Task ReadAsync(IEtcdConnection etcd, CancellationToken cancellation)
     {
         try
         {
@@ -151,7 +153,7 @@ internal sealed class ImportedUsers
     private void AddUser(string name, ReadOnlyMemory<byte> hash, IList<string> roles)
     {
         if (!Add($"the user {Quote(name)}", name, new(AccessAction.AddUser) { User = name, Hash = hash })) return;
-        if (name == ClusterDirectory.Prometheus)
+        if (name == InitPrometheus)
             _warnings.Add($"the certificate that `init` makes for Prometheus gets the rights of {Quote(name)}");
         // etcd looks for the role root with a binary search, which can miss it in a list that is out of order.
         var sides = roles.Select(role => Math.Sign(string.CompareOrdinal(role, Principal.Root))).ToList();

@@ -1,10 +1,10 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Records;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Api;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>Reads etcd a second time, and compares it with the files that an import has written.</summary>
 /// <param name="source">etcd.</param>

@@ -1,11 +1,11 @@
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Common;
 using RecoverKV.Server.Spaces.Planning;
 
-namespace RecoverKV.Host.Commands.PoolData;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>Matches the catalogue in a default space's archive with the archives of the other spaces.
 /// Thread-safe.</summary>
@@ -48,7 +48,7 @@ internal sealed class ArchivedSpaces(ClusterArchive root, RecordedSpaces recorde
 
     /// <summary>The spaces that may have been opened after the catalogue's point.</summary>
     public async Task<List<SpaceFailure>> FindNewerAsync(
-        ArchiveCoverage coverage, StepProgress progress, CancellationToken cancellation)
+        ArchiveCoverage coverage, IStepProgress progress, CancellationToken cancellation)
     {
         if (coverage.Others is null)
             progress.Report("warning: the archive cannot be listed, so it may have spaces that the catalogue lacks");
@@ -79,7 +79,7 @@ internal sealed class ArchivedSpaces(ClusterArchive root, RecordedSpaces recorde
     }
 
     /// <summary>Names the archive's spaces that the pool did not have at its point.</summary>
-    public void ReportOthers(ArchiveCoverage coverage, StepProgress progress)
+    public void ReportOthers(ArchiveCoverage coverage, IStepProgress progress)
     {
         if (coverage.Others?.Where(name => !IsOpen(name)).ToList() is [_, ..] others)
             progress.Report(

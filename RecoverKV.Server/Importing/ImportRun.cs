@@ -1,12 +1,9 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Client;
-using RecoverKV.Host.Commands;
-using RecoverKV.Host.Commands.Changes;
-using RecoverKV.Host.Loading;
+using RecoverKV.Server.Common;
 
-namespace RecoverKV.Host.Importing;
+namespace RecoverKV.Server.Importing;
 
 /// <summary>What an import has created.</summary>
 /// <param name="Source">What was copied.</param>
@@ -21,14 +18,14 @@ internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, 
 }
 
 /// <summary>One import: it copies etcd into a temporary backup, compares that with etcd, and restores it.</summary>
-/// <param name="terminal">Where progress and warnings go.</param>
+/// <param name="progress">Where progress and warnings go.</param>
 /// <param name="etcd">etcd.</param>
 /// <param name="options">The limits of the new cluster.</param>
 /// <param name="target">Gets a data directory for each node.</param>
 /// <param name="nodes">The nodes of the new cluster.</param>
 /// <param name="bump">What to add to the revision; see <see cref="BackupInfo.Bumped"/>.</param>
 internal sealed class ImportRun(
-    Terminal terminal, EtcdConnection etcd, ProtocolOptions options, string target, string[] nodes, long bump)
+    IStepProgress progress, IEtcdConnection etcd, ProtocolOptions options, string target, string[] nodes, long bump)
 {
     /// <summary>The name of the temporary backup in the target directory.</summary>
     public const string Partial = "import.partial";
@@ -74,27 +71,6 @@ internal sealed class ImportRun(
         }
     }
 
-    /// <summary>Runs it into a new key space, instead of data directories.</summary>
-    /// <exception cref="ImportException">etcd cannot be copied.</exception>
-    public async Task<PoolResult> IntoSpaceAsync(NewSpace space, CancellationToken cancellation)
-    {
-        await using var client = await space.ConnectAsync(cancellation);
-        var change = await space.PlanAsync(client, await client.ListSpacesAsync(cancellation), cancellation);
-        using var scratch = new ScratchDirectory(null);
-        var backup = scratch.File("backup.rkv");
-        var copied = await CopyAsync(backup, cancellation);
-        if (!copied.Access.IsEmpty)
-            Report(
-                "warning: the users are copied without passwords, and authentication is disabled unless the space "
-                + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
-        await using var file = File.OpenRead(backup);
-        var command = change.Command with { FileBytes = EvictionGuard.FileBytesOf(backup) };
-        var shown = await EvictionGuard.ConfirmAsync(terminal, client, command, cancellation);
-        var result = await client.UploadAsync(command, file, copied.Bump, cancellation);
-        Warnings.Print(terminal, result.Warnings?.Except(shown));
-        return result;
-    }
-
     private FileStream Lock()
     {
         try
@@ -112,34 +88,33 @@ internal sealed class ImportRun(
     private async Task<Imported> RunAsync(string backup, CancellationToken cancellation)
     {
         var copied = await CopyAsync(backup, cancellation);
-        Report("creating the data directories");
+        progress.Report("creating the data directories");
         var (_, cluster) = Backup.Restore(backup, target, nodes, copied.Bump, checkpoint =>
         {
             cancellation.ThrowIfCancellationRequested();
             ImportVerifier.CheckNode(checkpoint, copied.Source.Totals);
         });
         if (!copied.Access.IsEmpty)
-            Report(
+            progress.Report(
                 "warning: the new cluster has authentication disabled, so every client may do everything, unless its "
                 + "nodes have auth.initial-root; set the passwords with `recoverkv user passwd USER`, then run "
                 + "`recoverkv auth enable`");
         return copied with { Cluster = cluster };
     }
 
-    // The result has no cluster yet.
-    private async Task<Imported> CopyAsync(string backup, CancellationToken cancellation)
+    /// <summary>Only writes the backup and compares it, so the result has no cluster.</summary>
+    public async Task<Imported> CopyAsync(string backup, CancellationToken cancellation)
     {
         var (revision, count) = await _source.HeadAsync(cancellation);
-        Report($"copying {count} keys at revision {revision} from {etcd.Name}");
+        progress.Report($"copying {count} keys at revision {revision} from {etcd.Name}");
         var users = new ImportedUsers();
         await users.ReadAsync(etcd, cancellation);
         var copy = new EtcdCopy(_source, revision, options, users.State);
-        var info = await LoadProgress.ShowAsync(
-            terminal, count, () => copy.Keys, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
+        var info = await progress.CountAsync(count, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
 
-        Report("comparing the copy with etcd");
+        progress.Report("comparing the copy with etcd");
         var verifier = new ImportVerifier(_source, revision, copy.Leases);
-        var latest = await LoadProgress.ShowAsync(terminal, count, () => verifier.Keys, () => verifier.Keys, async () =>
+        var latest = await progress.CountAsync(count, () => verifier.Keys, async () =>
         {
             await verifier.CompareAsync(backup, count, cancellation);
             return (await _source.HeadAsync(cancellation)).Revision;
@@ -150,12 +125,11 @@ internal sealed class ImportRun(
         var changed = latest > revision;
         var step = bump + (changed ? latest - revision + 2 : 1);
         if (changed)
-            Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
-        foreach (var warning in users.Warnings.Concat(copy.Leases.Warnings())) Report($"warning: {warning}");
-        Report(CompactionNote);
-        if (info.Totals.Keys == 0) Report(NoKeysWarning);
+            progress.Report(
+                $"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
+        foreach (var warning in users.Warnings.Concat(copy.Leases.Warnings())) progress.Report($"warning: {warning}");
+        progress.Report(CompactionNote);
+        if (info.Totals.Keys == 0) progress.Report(NoKeysWarning);
         return new Imported(info, Guid.Empty, revision + step, changed, users.State);
     }
-
-    private void Report(string line) => terminal.Error.WriteLine(Failures.Prefix + line);
 }

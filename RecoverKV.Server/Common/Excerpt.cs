@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace RecoverKV.Host.Records;
+namespace RecoverKV.Server.Common;
 
 /// <summary>Text from a file, made short and safe for a message on a terminal.</summary>
 internal static class Excerpt

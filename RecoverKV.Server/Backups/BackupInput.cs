@@ -3,7 +3,7 @@ using System.IO.Hashing;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 
-namespace RecoverKV.Host.Commands.Data;
+namespace RecoverKV.Server.Backups;
 
 /// <summary>Turns a pipe, a gzip file or a zip file into the plain file of a backup or a snapshot.</summary>
 internal static class BackupInput
@@ -65,7 +65,8 @@ internal static class BackupInput
             .AsTask().WaitAsync(cancellation);
     }
 
-    /// <summary>Writes the contents of a file that <see cref="IsCompressed"/> to a new file.</summary>
+    /// <summary>Writes the contents of a file that <see cref="IsCompressed"/> to a new file. It notices a truncated
+    /// gzip file only if the program has set the process-wide switch <c>UseStrictValidation</c>.</summary>
     /// <exception cref="BadBackupException">It is damaged or too large, or is a zip file with several files.
     /// </exception>
     public static async Task ExpandAsync(string compressed, string path, CancellationToken cancellation)
@@ -81,8 +82,6 @@ internal static class BackupInput
                 return;
             }
 
-            // Without this switch, a truncated file ends silently.
-            AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
             await using var gzip = new GZipStream(file, CompressionMode.Decompress);
             await SaveAsync(gzip, path, limit, cancellation);
         }

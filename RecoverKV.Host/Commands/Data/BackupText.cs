@@ -1,0 +1,66 @@
+using System.CommandLine;
+using System.Text.Json;
+using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
+
+namespace RecoverKV.Host.Commands.Data;
+
+/// <summary>Prints which key spaces of a backup or an archive a command has covered.</summary>
+internal static class BackupText
+{
+    public static void Print(Terminal terminal, ParseResult parsed, string space, SpaceCopy copy) =>
+        JsonOutput.Print(terminal, parsed, $"{copy.File}: {BackupCommands.Describe(copy.Info)}", json =>
+        {
+            json.WriteString("space", space);
+            BackupCommands.WriteFile(json, copy.File, new FileInfo(copy.File).Length, copy.Info);
+        });
+
+    public static void Print(
+        Terminal terminal, ParseResult parsed, ArchiveCoverage coverage, string? space, Point start, Replay replay)
+    {
+        var (keys, digest) = (replay.State.Count, $"{replay.State.Digest:x16}");
+        var text = $"verified from revision {start.Revision} to {replay.Point}: {keys} keys, digest {digest}";
+        JsonOutput.Print(terminal, parsed, space is null ? text : $"{space}: {text}", json =>
+        {
+            ArchivePoint.Write(json, "from", start);
+            ArchivePoint.Write(json, "to", replay.Point);
+            json.WriteNumber("keys", keys);
+            json.WriteString("digest", digest);
+            if (space is null) coverage.Write(json);
+            else json.WriteString("space", space);
+        });
+    }
+
+    /// <summary>Ends a verification, and returns its exit code.</summary>
+    public static int ReportUnverified(Terminal terminal, ParseResult parsed, List<SpaceFailure> failures) =>
+        ReportFailures(terminal, parsed, failures, "not verified:") ? ExitCode.NotDone : ExitCode.Done;
+
+    /// <summary>Prints each failure, and then a line that names them all. Returns whether there are any.</summary>
+    public static bool ReportFailures(
+        Terminal terminal, ParseResult parsed, IEnumerable<SpaceFailure> failures, string outcome)
+    {
+        var ordered = failures.OrderBy(failure => failure.Space, StringComparer.Ordinal).ToList();
+        foreach (var (space, problem) in ordered)
+        {
+            terminal.Error.WriteLine($"{Failures.Prefix}{space}: {Server.FailureText.OneLine(problem)}");
+            JsonOutput.Print(terminal, parsed, null, json =>
+            {
+                json.WriteString("space", space);
+                json.WriteString("problem", problem);
+            });
+        }
+
+        if (ordered.Count == 0) return false;
+        var names = ordered.Select(failure => failure.Space).Distinct();
+        terminal.Error.WriteLine($"{Failures.Prefix}{outcome} {string.Join(", ", names)}");
+        return true;
+    }
+
+    public static void Write(this ArchiveCoverage coverage, Utf8JsonWriter json)
+    {
+        json.WriteString("space", coverage.Space);
+        if (coverage.Others is null) json.WriteNull("otherSpaces");
+        else json.WriteStrings("otherSpaces", coverage.Others);
+    }
+}
