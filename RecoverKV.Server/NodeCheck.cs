@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Archive.Uploading;
@@ -80,7 +81,7 @@ internal sealed class NodeCheck
 
         if (settings.Data is not { Length: > 0 } data) return;
         CheckRights(data, depth: 0);
-        if (isKnown) TryFiles(() => DataFolder.Check(data, settings.Self.Node));
+        if (isKnown) TryFiles(new DirectoryCheck(data, settings.Self.Node).Run);
         if (Directory.Exists(Path.Combine(data, "spaces"))) CheckRights(Path.Combine(data, "spaces"), depth: 1);
         // Only loading it would show what it needs: the file also has key history and free pages.
         if (new FileInfo(Path.Combine(data, CheckpointFile.Name)) is { Exists: true } checkpoint

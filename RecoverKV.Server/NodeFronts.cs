@@ -136,7 +136,7 @@ internal sealed class NodeFronts : IAsyncDisposable
         _balanced.Add(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
         // No other node serves while a cluster forms, or if it has only this one, so their clients had better wait.
         var hasOthers = _settings.Members.Count > 1 || _settings.Pool.IsJoining;
-        var opensLate = IsProgram && hasOthers && File.Exists(Path.Combine(_settings.Data, DataFolder.IdentityName));
+        var opensLate = IsProgram && hasOthers && File.Exists(Path.Combine(_settings.Data, Identity.FileName));
         var endpoint = await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces, opensLate);
         _balanced.Add(endpoint);
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);

@@ -23,7 +23,7 @@ internal sealed class RootReset(NodeWriter node, DataFolder folder, Action<Logge
     private readonly RepeatedProblem _problems = new(LogEvents.RootResetDelayed, log);
 
     /// <summary>Whether a directory belongs to a node.</summary>
-    public static bool IsDataDirectory(string path) => File.Exists(Path.Combine(path, DataFolder.IdentityName));
+    public static bool IsDataDirectory(string path) => File.Exists(Path.Combine(path, Identity.FileName));
 
     /// <summary>Leaves the request in a data directory.</summary>
     /// <param name="directory">The data directory.</param>

@@ -101,7 +101,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _gateway = gateway;
         _folder = folder;
         _self = folder.Member;
-        PersistenceId = DataFolder.PersistenceIdOf(_self);
+        PersistenceId = Identity.PersistenceIdOf(_self);
         var run = Random.Shared.NextInt64(1, long.MaxValue);
         var options = settings.ProtocolOptions(_self.Incarnation, run, (ulong)Random.Shared.NextInt64());
         var share = DiskQuota.ShareOf(folder.Path, settings.Quota.Disk);

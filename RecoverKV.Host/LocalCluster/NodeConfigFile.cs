@@ -56,7 +56,7 @@ internal static class NodeConfigFile
     /// its data it must not get that list, because it could then create a second cluster.</summary>
     private static bool HasInitialData(LocalNode node, LocalClusterOptions options) =>
         options.NumberedNodes().Take(options.Nodes).Contains(node) && Marks(node.Folder) && MembersIn(node.Folder) > 0
-        && File.Exists(Path.Combine(node.Folder, Actors.Storage.DataFolder.IdentityName));
+        && File.Exists(Path.Combine(node.Folder, Actors.Storage.Identity.FileName));
 
     private static void AppendMembers(StringBuilder text, IReadOnlyList<LocalNode> all)
     {

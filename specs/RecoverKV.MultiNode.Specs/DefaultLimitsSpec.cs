@@ -52,5 +52,5 @@ public sealed class DefaultLimitsSpec : MultiNodeSpec
         await Assert.ThrowsAsync<InvalidRequestException>(() => client.PutAsync(LongKey, "v"));
     }
 
-    private static string IdentityFile(TestNode node) => Path.Combine(node.Data, DataFolder.IdentityName);
+    private static string IdentityFile(TestNode node) => Path.Combine(node.Data, Identity.FileName);
 }

@@ -42,7 +42,7 @@ public sealed class OldFolderSpec : MultiNodeSpec
         Assert.True(TransferSpec.First(node) > 1, "the journal has all facts");
         await StartAsync(cluster, expected);
         Assert.Empty(Directory.GetDirectories(node.Data));
-        Assert.Equal(Identity(Committed), Identity(node.Data));
+        Assert.Equal(IdentityOf(Committed), IdentityOf(node.Data));
     }
 
     private static async Task StartAsync(TestCluster cluster, List<string> expected)
@@ -59,5 +59,5 @@ public sealed class OldFolderSpec : MultiNodeSpec
     private static string Line(string key, long uid, string value) =>
         string.Create(CultureInfo.InvariantCulture, $"{key}\tuid {uid}\t{value}");
 
-    private static string Identity(string folder) => File.ReadAllText(Path.Combine(folder, DataFolder.IdentityName));
+    private static string IdentityOf(string folder) => File.ReadAllText(Path.Combine(folder, Identity.FileName));
 }

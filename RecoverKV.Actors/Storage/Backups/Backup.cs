@@ -236,7 +236,7 @@ internal static class Backup
 
         foreach (var child in Directory.GetDirectories(from))
             Directory.Move(child, Path.Combine(to, Path.GetFileName(child)));
-        foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == DataFolder.IdentityName))
+        foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == Identity.FileName))
             File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
         Directory.Delete(from);
         DurableFiles.FlushDirectory(to);
@@ -261,7 +261,7 @@ internal static class Backup
     {
         DurableFiles.CreateDirectory(directory);
         var (id, store, journal) = (
-            DataFolder.PersistenceIdOf(member), Path.Combine(directory, CheckpointFile.Name),
+            Identity.PersistenceIdOf(member), Path.Combine(directory, CheckpointFile.Name),
             Path.Combine(directory, JournalFile.Name));
         // Copy into a new file, because the backup may be read-only.
         using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
@@ -294,7 +294,7 @@ internal static class Backup
         }
 
         using (var count = new JournalCount(JournalCount.PathOf(journal))) count.Write(id, facts.Length);
-        DurableFiles.Write(Path.Combine(directory, DataFolder.IdentityName), new Identity(member, view.Cluster).Text);
+        DurableFiles.Write(Path.Combine(directory, Identity.FileName), new Identity(member, view.Cluster).Text);
     }
 
     private static CheckpointHead Head(string replica, Guid cluster, StateTotals totals, LogBase from) => new(

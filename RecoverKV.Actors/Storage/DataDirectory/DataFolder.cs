@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage.DataDirectory;
@@ -13,24 +12,17 @@ namespace RecoverKV.Actors.Storage;
 /// that replica has lost its promises and entries (R11).
 /// </summary>
 /// <remarks>
-/// Creation writes the journal first and the identity last. Retirement renames the identity first and moves it last.
-/// The files therefore show how far an interrupted change got, and <see cref="Open"/> completes it. Not thread-safe.
+/// Creation writes the journal first and the identity last. <see cref="Open"/> completes an interrupted creation or
+/// <see cref="Retirement"/>. Not thread-safe.
 /// </remarks>
 public sealed class DataFolder : IDisposable
 {
     private const string HealFromName = "heal-from";
-    internal const string IdentityName = "identity";
-    private const string Retired = "retired-";
-    private const string Damaged = "damaged-";
-    private const string ReplicaPrefix = "replica-";
 
-    // Retired directories are kept for inspection. The limit keeps repeated data loss from filling the disk.
-    private const int RetiredToKeep = 3;
-
-    // Damage this frequent is not a coincidence, so an operator must inspect the disk and the quarantined files.
-    private const int MaxDamaged = 3;
     private DirectoryLock _lock;
     private readonly NodeId _node;
+    private readonly DirectoryCheck _check;
+    private readonly Retirement _retirement;
     private readonly Lock _using = new();
     private bool _isClosed;
     private Guid _cluster;
@@ -42,6 +34,7 @@ public sealed class DataFolder : IDisposable
         Path = path;
         _node = node;
         _lock = taken;
+        (_check, _retirement) = (new DirectoryCheck(path, node), new Retirement(path));
     }
 
     /// <summary>The full path of the data directory.</summary>
@@ -79,7 +72,7 @@ public sealed class DataFolder : IDisposable
     public bool IsNew { get; private set; }
 
     /// <summary>The name of the replica in the journal.</summary>
-    public string PersistenceId => PersistenceIdOf(Member);
+    public string PersistenceId => Identity.PersistenceIdOf(Member);
 
     /// <summary>
     /// R11: the number of a fact known to have been durable, or 0. A journal that ends before it has lost its tail.
@@ -96,7 +89,7 @@ public sealed class DataFolder : IDisposable
     internal bool HasPeerState { get; set; }
 
     /// <summary>R11: whether this replica replaces one that lost its data, so a cluster already existed.</summary>
-    public bool IsSuccessor => RetiredDirectories().Any() || DamagedDirectories().Length > 0;
+    public bool IsSuccessor => _retirement.HasHappened;
 
     /// <summary>
     /// For tests: the peers from which this node may fill gaps; null for all. The restriction survives restarts until
@@ -122,13 +115,9 @@ public sealed class DataFolder : IDisposable
 
     private string HealFromFile => In(HealFromName);
 
-    private string IdentityFile => In(IdentityName);
+    private string IdentityFile => In(Identity.FileName);
 
-    private string DamagedIdentityFile => In(IdentityName + CheckpointSnapshotStore.Damaged);
-
-    private string RetiringFile => In("retiring");
-
-    private string QuarantinedFile => In("aside");
+    private Identity Owner => new(Member, _cluster, HasSmallLimits);
 
     /// <summary>Opens or creates a node's data directory.</summary>
     /// <param name="path">The directory.</param>
@@ -141,14 +130,14 @@ public sealed class DataFolder : IDisposable
         path = System.IO.Path.GetFullPath(path);
         try
         {
-            RefuseWrongPlace(path);
+            new DirectoryCheck(path, node).RefuseWrongPlace();
             DurableFiles.CreateDirectory(path);
             DiskQuota.GiveBack(path);
             var taken = DirectoryLock.Take(path);
             try
             {
                 var folder = new DataFolder(path, node, taken);
-                folder.FinishRetirement();
+                folder._retirement.Finish();
                 try
                 {
                     folder.OpenOrCreate();
@@ -186,11 +175,7 @@ public sealed class DataFolder : IDisposable
         DurableFiles.CreateDirectory(Path);
         // A concurrent check for deleted files could otherwise hold the file lock briefly.
         lock (_using) _lock = _lock.Renew();
-        JournalFile.Close(Journal);
-        BeginRetirement();
-        FinishRetirement();
-        foreach (var (_, old) in RetiredDirectories().OrderByDescending(r => r.Number).Skip(RetiredToKeep))
-            Directory.Delete(old, recursive: true);
+        _retirement.Retire(Owner);
         Create();
     }
 
@@ -201,15 +186,9 @@ public sealed class DataFolder : IDisposable
     /// <returns>A notice for the operator; null if there are already too many quarantined directories.</returns>
     internal string? Quarantine(DamagedDataException damage)
     {
-        if (DamagedDirectories().Length >= MaxDamaged) return null;
-        var name = Damaged + DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmssfff'Z'", CultureInfo.InvariantCulture);
-        JournalFile.Close(Journal);
-        // After a crash, this file tells the next start where to move the remaining files.
-        DurableFiles.Write(QuarantinedFile, name);
-        BeginRetirement();
-        FinishRetirement();
+        if (_retirement.Quarantine(Owner) is not { } aside) return null;
         Create();
-        return $"{damage.Damage}. The contents of {Path} were quarantined in {In(name)}, and the node is starting over "
+        return $"{damage.Damage}. The contents of {Path} were quarantined in {aside}, and the node is starting over "
             + "from its peers";
     }
 
@@ -264,115 +243,25 @@ public sealed class DataFolder : IDisposable
         lock (_using) return _isClosed ? default : what();
     }
 
-    /// <summary>The name of a replica in its journal.</summary>
-    internal static string PersistenceIdOf(MemberId member) => $"{ReplicaPrefix}{member.Node}-{member.Incarnation:D}";
-
-    /// <summary>The replica that a persistence id names; null if the id is invalid.</summary>
-    internal static MemberId? MemberOf(string persistenceId)
-    {
-        const int incarnation = 36;
-        if (persistenceId.Length <= ReplicaPrefix.Length + incarnation + 1) return null;
-        return persistenceId.StartsWith(ReplicaPrefix, StringComparison.Ordinal)
-            && Guid.TryParseExact(persistenceId[^incarnation..], "D", out var made)
-                ? new MemberId(new NodeId(persistenceId[ReplicaPrefix.Length..^(incarnation + 1)]), made)
-                : null;
-    }
-
-    /// <summary>Runs the steps of <see cref="Open"/> that change nothing, so another process may hold the directory. It
-    /// opens no database, because SQLite would create files.</summary>
-    /// <exception cref="NodeFailedException">A start would refuse the directory, or discard its data.</exception>
-    internal static void Check(string path, NodeId node)
-    {
-        RefuseWrongPlace(path);
-        var folder = new DataFolder(path, node, taken: null!);
-        if (File.Exists(folder.RetiringFile)) return;
-        if (!File.Exists(folder.IdentityFile))
-        {
-            folder.RefuseLeftovers();
-            if (JournalFile.Files(folder.Journal).Any()) throw Damage($"{folder.IdentityFile} is missing");
-            return;
-        }
-
-        folder.ReadIdentity(how => Damage($"{folder.IdentityFile} {how}"));
-        if (JournalFile.WrongHeader(folder.Journal) is { } wrong) throw Damage($"{folder.Journal} is damaged: {wrong}");
-
-        DamagedDataException Damage(string what) => new(what, JournalFile.HowToStartOver(folder.Journal), null);
-    }
-
-    private static void RefuseWrongPlace(string path)
-    {
-        if (File.Exists(path))
-            throw new NodeFailedException(
-                $"The data directory {path} is a file. Set recoverkv.data to a directory.");
-        if (!Directory.Exists(path)) return;
-        // A node that has run there already keeps its data.
-        if (!File.Exists(System.IO.Path.Combine(path, JournalFile.Name))
-            && EtcdDirectory.Objection(path) is { } why)
-            throw new NodeFailedException($"The data directory {why}.");
-        string[] files =
-            [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];
-        if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
-            throw new NodeFailedException(
-                $"{link} is a symbolic link, which would separate the file from the files that belong with it; "
-                + "link the whole data directory instead");
-        if (files.Append(System.IO.Path.Combine(path, IdentityName)).FirstOrDefault(Directory.Exists) is { } other)
-            throw new NodeFailedException(
-                $"{other} is a directory, but the node needs this name for a file; move the directory away");
-    }
-
-    // For a directory without an identity.
-    private void RefuseLeftovers()
-    {
-        var hasJournal = JournalFile.Files(Journal).Any();
-        if (hasJournal && File.Exists(In(Backup.Unfinished, IdentityName)))
-            throw new NodeFailedException(
-                $"{IdentityFile} is missing because a restore or rescue into {Path} did not finish; empty the "
-                + "directory and try again");
-        if (!hasJournal && File.Exists(Store))
-            throw new NodeFailedException(
-                $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
-                + $"nodes, delete it. If they have no data either, {DirectoryRemedies.Of(Store).Rescue} creates a "
-                + "new cluster from it");
-    }
-
-    private void ReadIdentity(Func<string, NodeFailedException> lost)
-    {
-        var text = File.ReadAllText(IdentityFile);
-        if (Identity.IsNewer(text))
-            throw new NodeFailedException(
-                $"{IdentityFile} was written by a newer version of RecoverKV. {JournalFile.HowToStartOver(Journal)}");
-        Become(Identity.Parse(text) ?? throw lost("is damaged"));
-        if (!File.Exists(Journal))
-            throw new DamagedDataException(
-                $"{Journal} is missing, although node {_node} had a journal",
-                JournalFile.HowToStartOver(Journal), null);
-    }
-
     private void OpenOrCreate()
     {
         if (IsDeleted(IdentityFile))
         {
-            RefuseLeftovers();
+            _check.RefuseLeftovers();
             if (JournalFile.Files(Journal).Any()) RemoveUnfinished();
             Create();
             return;
         }
 
-        ReadIdentity(WithoutIdentity);
+        Become(_check.ReadIdentity() ?? throw WithoutIdentity("is damaged"));
+        _check.RequireJournal();
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
         // The previous run may have crashed before it synced the directory, and SQLite ignores a failed directory sync.
         DurableFiles.FlushDirectory(Path);
     }
 
-    private void Become(Identity identity)
-    {
-        if (identity.Member.Node != _node)
-            throw new NodeFailedException(
-                $"The data directory {Path} belongs to node {identity.Member.Node}, not to {_node}. Each node needs "
-                + "its own data directory.");
-        (Member, _cluster, _hasSmallLimits) = identity;
-    }
+    private void Become(Identity identity) => (Member, _cluster, _hasSmallLimits) = identity;
 
     /// <summary>
     /// R11: a lost identity counts as damage, and allows quarantine, only if the journal names this node.
@@ -383,7 +272,7 @@ public sealed class DataFolder : IDisposable
         if (LostIdentity.Find(Journal, Store) is not { } found)
             return new NodeFailedException(
                 $"{damage}, so it is unknown which node the data directory belongs to. {help}");
-        Become(found);
+        Become(_check.RequireOwn(found));
         return new DamagedDataException(damage, help, null);
     }
 
@@ -415,10 +304,7 @@ public sealed class DataFolder : IDisposable
         IsNew = true;
         DurableFacts = 0;
         // A replica that starts over keeps its cluster id, so it cannot form a new cluster with other empty ones (R12).
-        if (_cluster == Guid.Empty && LastQuarantined() is { } last
-            && File.Exists(System.IO.Path.Combine(last, IdentityName)))
-            _cluster = Storage.Identity.Parse(File.ReadAllText(System.IO.Path.Combine(last, IdentityName)))?.Cluster
-                ?? Guid.Empty;
+        if (_cluster == Guid.Empty) _cluster = _retirement.LastCluster();
         File.Delete(UsedFile);
         JournalFile.Create(Journal);
         JournalCount.Create(CountFile, PersistenceId);
@@ -427,65 +313,5 @@ public sealed class DataFolder : IDisposable
         DurableFiles.Write(IdentityFile, new Identity(Member, _cluster).Text);
     }
 
-    private void BeginRetirement()
-    {
-        // The retired files must name their replica and cluster, because a start after a crash has no other source.
-        if (File.Exists(IdentityFile) && Identity.Parse(File.ReadAllText(IdentityFile)) is null)
-            DurableFiles.Move(IdentityFile, DamagedIdentityFile);
-        // The identity file itself may have been deleted.
-        if (File.Exists(IdentityFile)) DurableFiles.Move(IdentityFile, RetiringFile);
-        else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster, HasSmallLimits).Text);
-    }
-
-    private void FinishRetirement()
-    {
-        if (!File.Exists(RetiringFile))
-        {
-            // The retirement either never began or is complete.
-            File.Delete(QuarantinedFile);
-            return;
-        }
-
-        if (File.Exists(QuarantinedFile))
-        {
-            MoveTo(In(File.ReadAllText(QuarantinedFile)));
-            File.Delete(QuarantinedFile);
-            return;
-        }
-
-        var number = RetiredDirectories().Select(r => r.Number).DefaultIfEmpty(1).Max();
-        if (File.Exists(In($"{Retired}{number}", IdentityName))) number++;
-        MoveTo(In($"{Retired}{number}"));
-    }
-
-    private void MoveTo(string folder)
-    {
-        DurableFiles.CreateDirectory(folder);
-        CheckpointFile.Delete(Store + CheckpointFile.Incoming);
-        CheckpointFile.Delete(Store + CheckpointFile.Anew);
-        foreach (var file in JournalFile.Files(Journal)
-            .Concat(JournalFile.Files(Store)).Concat([CountFile, DamagedIdentityFile]).Where(File.Exists).ToList())
-            DurableFiles.Move(file, System.IO.Path.Combine(folder, System.IO.Path.GetFileName(file)));
-        DurableFiles.Move(RetiringFile, System.IO.Path.Combine(folder, IdentityName));
-    }
-
-    // Sorted from oldest to newest.
-    private string[] DamagedDirectories() =>
-        [.. Directory.EnumerateDirectories(Path, $"{Damaged}*").Order(StringComparer.Ordinal)];
-
-    private string? LastQuarantined() => RetiredDirectories().OrderBy(r => r.Number).Select(r => r.Path)
-        .Concat(DamagedDirectories())
-        .OrderBy(Directory.GetCreationTimeUtc).LastOrDefault();
-
-    private IEnumerable<(int Number, string Path)> RetiredDirectories()
-    {
-        foreach (var folder in Directory.EnumerateDirectories(Path, $"{Retired}*"))
-        {
-            if (int.TryParse(
-                System.IO.Path.GetFileName(folder)[Retired.Length..], CultureInfo.InvariantCulture, out var number))
-                yield return (number, folder);
-        }
-    }
-
-    private string In(params string[] names) => System.IO.Path.Combine([Path, .. names]);
+    private string In(string name) => System.IO.Path.Combine(Path, name);
 }

@@ -20,7 +20,7 @@ internal static class EtcdDirectory
     // Only etcd's user may be able to look into `member`.
     private static bool IsMember(string path) => File.Exists(Path.Combine(path, "snap", "db"))
         || Path.GetFileName(path) == "member" && Directory.Exists(path)
-        && !File.Exists(Path.Combine(path, DataFolder.IdentityName)) && IsUnreadableOrHasWal(path);
+        && !File.Exists(Path.Combine(path, Identity.FileName)) && IsUnreadableOrHasWal(path);
 
     private static bool IsUnreadableOrHasWal(string path)
     {

@@ -8,6 +8,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 0.1.1.</param>
 internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {
+    public const string FileName = "identity";
+
     // The format version of the whole data directory. A later version is refused. Version 1 has no cluster id, and
     // versions 1 and 2 imply HasSmallLimits.
     private const string Format = Heading + "3";
@@ -15,6 +17,7 @@ internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimi
     private const string OldFormat = Heading + "1";
     private const string Heading = "recoverkv-data ";
     private const string NoCluster = "none";
+    private const string ReplicaPrefix = "replica-";
 
     public string Text => $"{(HasSmallLimits ? SmallLimitsFormat : Format)}\n"
         + $"node {Member.Node}\nincarnation {Member.Incarnation:D}\n"
@@ -34,6 +37,20 @@ internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimi
         text.Split('\n')[0] is not (Format or SmallLimitsFormat or OldFormat) and var first
         && first.StartsWith(Heading, StringComparison.Ordinal)
         && first[Heading.Length..] is [>= '1' and <= '9', ..] version && version.All(char.IsAsciiDigit);
+
+    /// <summary>The name of a replica in its journal.</summary>
+    public static string PersistenceIdOf(MemberId member) => $"{ReplicaPrefix}{member.Node}-{member.Incarnation:D}";
+
+    /// <summary>The replica that a persistence id names; null if the id is invalid.</summary>
+    public static MemberId? MemberOf(string persistenceId)
+    {
+        const int incarnation = 36;
+        if (persistenceId.Length <= ReplicaPrefix.Length + incarnation + 1) return null;
+        return persistenceId.StartsWith(ReplicaPrefix, StringComparison.Ordinal)
+            && Guid.TryParseExact(persistenceId[^incarnation..], "D", out var made)
+                ? new MemberId(new NodeId(persistenceId[ReplicaPrefix.Length..^(incarnation + 1)]), made)
+                : null;
+    }
 
     private static Identity? Of(string second, string third, string fourth, bool hasSmallLimits)
     {

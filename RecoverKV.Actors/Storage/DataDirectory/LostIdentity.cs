@@ -21,7 +21,7 @@ internal static class LostIdentity
             return JournalFile.Read(journal, connection =>
                 JournalFile.Scalar(connection, "SELECT MIN(persistence_id) FROM journal") is string id
                 && id.Equals(JournalFile.Scalar(connection, "SELECT MAX(persistence_id) FROM journal"))
-                && DataFolder.MemberOf(id) is { } member
+                && Identity.MemberOf(id) is { } member
                     ? new Identity(member, ClusterIn(connection, id) ?? ClusterIn(store, id))
                     : null);
         }

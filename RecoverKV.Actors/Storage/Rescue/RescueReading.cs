@@ -115,7 +115,7 @@ internal sealed class RescueReading(
         var state = new KeyValueState();
         var head = LoadStore(ref state);
         if (head is not null) Know(head.Base);
-        _member ??= head is null ? null : DataFolder.MemberOf(head.Replica);
+        _member ??= head is null ? null : Identity.MemberOf(head.Replica);
         var core = ReadJournal(head, state, last, why);
         var isOther = core is not null && !core.Rescue(newest ?? core.View);
         var cluster = new[] { _view.Cluster, head?.Cluster ?? Guid.Empty, identity?.Cluster ?? Guid.Empty }
@@ -133,7 +133,7 @@ internal sealed class RescueReading(
             var head = dropsHistory
                 ? CheckpointReader.LoadWithoutHistory(store, state, loaded)
                 : CheckpointReader.Load(store, state, loaded: loaded);
-            if (head is not null && _member is { } member && head.Replica != DataFolder.PersistenceIdOf(member))
+            if (head is not null && _member is { } member && head.Replica != Identity.PersistenceIdOf(member))
                 throw new FormatException($"it belongs to {head.Replica}");
             return head;
         }
@@ -150,10 +150,10 @@ internal sealed class RescueReading(
     {
         using var connection = OpenJournal();
         if (_member is null && connection is not null && RescueJournal.ReplicaOf(connection) is { } id)
-            _member = DataFolder.MemberOf(id);
+            _member = Identity.MemberOf(id);
         if (_member is not { } member) return null;
         var core = NewCore(member, head, state);
-        var persistenceId = DataFolder.PersistenceIdOf(member);
+        var persistenceId = Identity.PersistenceIdOf(member);
         var (next, end) = (core.FactCount + 1, 0L);
         var (broken, trouble) = (false, why);
         foreach (var row in connection is null ? [] : RescueJournal.Read(connection, persistenceId))

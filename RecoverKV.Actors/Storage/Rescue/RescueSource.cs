@@ -23,14 +23,14 @@ internal sealed class RescueSource : IDisposable
         if (!Directory.Exists(path)) throw new BadBackupException($"{path}: no such directory");
         if (!IsDataDirectory(path))
             throw new BadBackupException(
-                $"{path} is not a data directory: it contains none of {DataFolder.IdentityName}, {JournalFile.Name} "
+                $"{path} is not a data directory: it contains none of {Identity.FileName}, {JournalFile.Name} "
                 + $"and {CheckpointFile.Name}");
         return new RescueSource(path, DirectoryLock.TakeForReading(path));
     }
 
     /// <summary>Whether the directory directly contains a replica's files.</summary>
     public static bool IsDataDirectory(string path) =>
-        new[] { DataFolder.IdentityName, JournalFile.Name, CheckpointFile.Name }
+        new[] { Identity.FileName, JournalFile.Name, CheckpointFile.Name }
             .Any(name => File.Exists(System.IO.Path.Combine(path, name)));
 
     /// <summary>Recovers as much of the replica as is readable.</summary>
@@ -68,14 +68,14 @@ internal sealed class RescueSource : IDisposable
 
     private Identity? ReadIdentity(List<string> damage)
     {
-        if (!File.Exists(In(DataFolder.IdentityName)))
+        if (!File.Exists(In(Identity.FileName)))
         {
-            damage.Add($"{DataFolder.IdentityName} is missing");
+            damage.Add($"{Identity.FileName} is missing");
             return null;
         }
 
-        var identity = Identity.Parse(File.ReadAllText(In(DataFolder.IdentityName)));
-        if (identity is null) damage.Add($"{DataFolder.IdentityName} is damaged");
+        var identity = Identity.Parse(File.ReadAllText(In(Identity.FileName)));
+        if (identity is null) damage.Add($"{Identity.FileName} is damaged");
         return identity;
     }
 

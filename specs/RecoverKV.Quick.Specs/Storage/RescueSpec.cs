@@ -43,7 +43,7 @@ public sealed class RescueSpec : IDisposable
         // Views have members of known incarnations.
         var member = Member(node);
         File.WriteAllText(Path.Combine(path, "identity"), new Identity(member, Store).Text);
-        var id = DataFolder.PersistenceIdOf(member);
+        var id = Identity.PersistenceIdOf(member);
         using (var table = new JournalTable(JournalFile.ConnectForWriting(folder.Journal, Durability.Full, "")))
             table.Append([.. facts.Select((fact, i) => new Persistent(fact, i + 1, id, "", false, null, "spec"))]);
         using (var count = new JournalCount(JournalCount.PathOf(folder.Journal))) count.Write(id, facts.Length);
@@ -59,7 +59,7 @@ public sealed class RescueSpec : IDisposable
         using var file = CheckpointFile.Open(path);
         file.Begin(all: true);
         while (made.State.Next(100, 10_000) is { } part) file.Write(part);
-        file.Finish(new CheckpointHead(DataFolder.PersistenceIdOf(member), Store, made.State.Totals, made.Base));
+        file.Finish(new CheckpointHead(Identity.PersistenceIdOf(member), Store, made.State.Totals, made.Base));
     }
 
     private Rescued Rescued(params string[] folders)

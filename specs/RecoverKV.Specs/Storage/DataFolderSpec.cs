@@ -25,7 +25,7 @@ public sealed class DataFolderSpec : IDisposable
 
     [Theory]
     [InlineData(JournalFile.Name)]
-    [InlineData(DataFolder.IdentityName)]
+    [InlineData(Identity.FileName)]
     [InlineData(null)]
     public void R11_what_somebody_deletes_is_noticed_and_the_node_can_start_over(string? name)
     {
@@ -97,7 +97,7 @@ public sealed class DataFolderSpec : IDisposable
     [Theory]
     [InlineData(JournalFile.Name)]
     [InlineData(CheckpointFile.Name)]
-    [InlineData(DataFolder.IdentityName)]
+    [InlineData(Identity.FileName)]
     public void A_folder_in_the_place_of_a_file_is_refused_and_nothing_is_moved(string name)
     {
         Make();
@@ -445,7 +445,7 @@ public sealed class DataFolderSpec : IDisposable
         };
         using var table = new JournalTable(
             JournalFile.ConnectForWriting(_folder.File("journal.db"), Durability.Full, ""));
-        var id = DataFolder.PersistenceIdOf(member);
+        var id = Identity.PersistenceIdOf(member);
         table.Append([new Persistent(new ViewAccepted(view, [], Uid.Zero), 1, id, "", false, null, "spec")]);
         return (member, cluster);
     }
