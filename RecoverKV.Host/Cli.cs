@@ -33,7 +33,12 @@ internal static class Cli
             _ => null,
         };
         var root = only is null ? NewProgram(terminal) : NewRoot(HelpTopics.Introduction);
-        if (only is not null) root.Add(only);
+        if (only is not null)
+        {
+            root.Add(only);
+            Spellings.AddTo(root);
+        }
+
         return InvokeAsync(root, args, terminal, CancellationToken.None, endsProgram: true);
     }
 
@@ -62,6 +67,7 @@ internal static class Cli
         root.Add(CertsCommand.Create(terminal));
         root.Add(HelpCommand.Create(terminal));
         root.Add(CompletionCommand.Create(terminal));
+        Spellings.AddTo(root);
         root.SetAction((_, cancellation) => root.Parse(["up"], Parsing).InvokeAsync(Quiet(terminal), cancellation));
         return root;
     }

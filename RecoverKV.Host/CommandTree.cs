@@ -22,7 +22,11 @@ internal static class CommandTree
     /// <summary>The name of an option and its aliases.</summary>
     public static IEnumerable<string> NamesOf(Option option) => option.Aliases.Prepend(option.Name);
 
-    /// <summary>The names of the subcommands that help lists.</summary>
+    /// <summary>The names of an option that help shows: its letter, if it has one, and one word.</summary>
+    public static IEnumerable<string> ShownNamesOf(Option option) =>
+        option.Aliases.Where(alias => alias.Length == 2).Append(option.Name);
+
+    /// <summary>The names and aliases of the subcommands that help lists.</summary>
     public static IEnumerable<string> CommandNames(Command parent) =>
         parent.Subcommands.Where(c => !c.Hidden).SelectMany(NamesOf);
 

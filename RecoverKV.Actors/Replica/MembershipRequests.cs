@@ -24,7 +24,7 @@ internal static class MembershipRequests
     }
 
     // Also brings the address into its normal form, so that addresses can be compared as text.
-    private static string? Check(ref MembershipRequest request, ClusterView view, bool isFromCatalogue)
+    public static string? Check(ref MembershipRequest request, ClusterView view, bool isFromCatalogue)
     {
         if (request.Cluster != Guid.Empty && view.Cluster != Guid.Empty && request.Cluster != view.Cluster)
         {

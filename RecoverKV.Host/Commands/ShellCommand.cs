@@ -18,6 +18,7 @@ internal static class ShellCommand
                 isShell: true);
             foreach (var command in ClientCommands.All(new CommandContext(terminal, client))) root.Add(command);
             root.Add(HelpCommand.Create(terminal, isShell: true));
+            Spellings.AddTo(root);
             var interpreter = new Interpreter(terminal, async words =>
             {
                 using var interrupt = new InterruptSource();

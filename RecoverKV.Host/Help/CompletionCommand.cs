@@ -80,6 +80,7 @@ internal static class CompletionCommand
               case $at:$previous in
                 {{string.Join('|', CommandTree.ConnectionOptions.Select(name => $"*:{name}"))}}) ;;
                 {{string.Join("\n    ", commands.SelectMany(c => ValueCases(c.Path, c.Command)))}}
+                :help) candidates="$arguments {{string.Join(' ', GeneralTopics.Names)}}" ;;
                 *) candidates=$arguments ;;
               esac
             }
@@ -100,9 +101,10 @@ internal static class CompletionCommand
 
     private static string WordCase(string path, Command command)
     {
-        var arguments = CommandTree.CommandNames(command).Concat(command.Arguments.Select(ChoicesOf));
-        var options = CommandTree.OptionNames(command);
-        if (command is RootCommand) options = options.Concat(CommandTree.ConnectionOptions);
+        var arguments = command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name)
+            .Concat(command.Arguments.Select(ChoicesOf));
+        var options = command.Options.Where(o => !o.Hidden).SelectMany(CommandTree.ShownNamesOf).Union(["--help"]);
+        if (command is RootCommand) options = options.Concat(CommandTree.ConnectionOptions).Except(["--endpoints"]);
         return $"'{path}') arguments='{string.Join(' ', arguments).Trim()}' options='{string.Join(' ', options)}' ;;";
     }
 

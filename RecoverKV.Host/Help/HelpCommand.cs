@@ -9,15 +9,27 @@ internal static class HelpCommand
     {
         var names = new Argument<string[]>("COMMAND")
         {
-            Description = "The command, and its subcommand if it has any. Default: list all commands.",
+            Description = "A command with any subcommand, or a topic. Default: list all commands.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("help", "Show the options and examples of a command") { names };
+        var command = new Command("help", "Show the options and examples of a command, or a topic") { names };
         command.SetAction(parsed =>
         {
-            var topic = (parsed.GetValue(names) ?? []).Aggregate(parsed.RootCommandResult.Command, CommandTree.Find);
-            terminal.Out.Write(new ShowHelpAction(isShell).PageOf(topic));
+            var (root, path) = (parsed.RootCommandResult.Command, parsed.GetValue(names) ?? []);
+            var topic = path is [var name] && !CommandTree.CommandNames(root).Contains(name) ? TopicPage(name) : null;
+            terminal.Out.Write(topic ?? new ShowHelpAction(isShell).PageOf(path.Aggregate(root, CommandTree.Find)));
         });
         return command;
+    }
+
+    private static string? TopicPage(string name)
+    {
+        if (GeneralTopics.All.Find(topic => topic.Name == name).Write is not { } write)
+            return Suggestions.For(name, GeneralTopics.Names) is { } suggestion
+                ? throw new UsageException($"unknown topic \"{name}\"{suggestion} (see --help)")
+                : null;
+        var page = new HelpWriter();
+        write(page);
+        return page.ToString();
     }
 }

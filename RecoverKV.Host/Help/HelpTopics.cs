@@ -45,36 +45,6 @@ internal static class HelpTopics
         "recoverkv status",
     ];
 
-    /// <summary>The program's own environment variables. docs/use/cli.md also lists the standard ones.</summary>
-    public static IReadOnlyList<(string Name, string Meaning)> Variables =>
-    [
-        ("RECOVERKV_PROFILE", "The default for --profile."),
-        ("RECOVERKV_CONTACT", "The default for --contact."),
-        ("RECOVERKV_SPACE", "The default for --space."),
-        ("RECOVERKV_ARCHIVE_KEY_FILE", "The default for --key-file."),
-        ("RECOVERKV_CACERT", "The default for --cacert."),
-        ("RECOVERKV_CERT", "The default for --cert."),
-        ("RECOVERKV_KEY", "The default for --key."),
-        ("RECOVERKV_USER", "The default for --user."),
-        ("RECOVERKV_PASSWORD", "The password of that user."),
-        ("RECOVERKV_PASSWORD_FILE", "The default for --password-file."),
-        ("RECOVERKV_NEW_PASSWORD", "The password that `user add`, `user passwd` and `auth reset-root` set."),
-        ("RECOVERKV_ALLOW_PASSWORD_WITHOUT_TLS", "With 1, the same as --allow-password-without-tls."),
-        ("RECOVERKV_SECRET", "For `node`: the secret with which nodes authenticate each other, if recoverkv.secret "
-            + "is empty."),
-    ];
-
-    /// <summary>The exit codes.</summary>
-    public static IReadOnlyList<(int Code, string Meaning)> ExitCodes =>
-    [
-        (ExitCode.Done, "Success."),
-        (ExitCode.Negative, "The key, lease, user or role does not exist, or a condition or check failed."),
-        (ExitCode.Usage, "Invalid arguments, input or configuration."),
-        (ExitCode.NotDone, "Not applied: the request failed and had no effect, or the command could not finish."),
-        (ExitCode.Unknown, "Outcome unknown: the write may or may not have been applied."),
-        (ExitCode.Denied, "Access denied: the login failed, or the user lacks a permission."),
-    ];
-
     /// <summary>The topic of a command, such as "get" or "lease grant"; null if it has none.</summary>
     public static HelpTopic? Of(string command) => command switch
     {
@@ -157,7 +127,7 @@ internal static class HelpTopics
         "delete" => new(
             """
             Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
-            code 1 if there was nothing to delete. An empty prefix is refused. `del` is an alias.
+            code 1 if there was nothing to delete. An empty prefix is refused.
 
             With --prefix, standard error shows the `revert` that takes the delete back. --dry-run says whether that
             would be possible.
@@ -193,8 +163,8 @@ internal static class HelpTopics
             --to.
             """,
             "recoverkv scan config/",
-            "recoverkv scan --from a --to m --limit 100 --keys",
-            "recoverkv scan users/ --count"),
+            "recoverkv scan --from a --to m --limit 100 --keys-only",
+            "recoverkv scan users/ --count-only"),
         "cas" => new(
             """
             The condition is either --uid or --absent. If it holds, writes the value and prints the uid of the write.
@@ -218,18 +188,18 @@ internal static class HelpTopics
               2. The requests to run if all comparisons are true.
               3. The requests to run otherwise.
 
-            The requests are put KEY VALUE, get KEY and del KEY, and accept options such as --prefix. The transaction is
+            The requests are put KEY VALUE, get KEY and delete KEY, with options such as --prefix. The transaction is
             atomic. The command prints SUCCESS or FAILURE and then the responses; FAILURE means exit code 1.
 
             The operators are =, !=, < and >. A line that starts with # is a comment. The full syntax of the requests
             is:
 
-              put KEY (VALUE | --ignore-value) [--prev-kv]
-                  [--lease ID | --ttl DURATION | --ignore-lease]
-              get KEY [RANGE_END | --prefix | --from-key] [--limit N] [--rev N]
+              put KEY (VALUE | --ignore-value) [--previous]
+                  [--lease ID | --ttl DURATION | --keep-lease]
+              get KEY [RANGE_END | --prefix | --from-key] [--limit N] [--revision N]
                   [--keys-only] [--count-only] [--order ASCEND|DESCEND]
                   [--sort-by KEY|VERSION|CREATE|MODIFY|VALUE]
-              del KEY [RANGE_END | --prefix | --from-key] [--prev-kv]
+              delete KEY [RANGE_END | --prefix | --from-key] [--previous]
 
             Nothing is applied if the input ends before the third empty line, or if anything but comments follows it. If
             a pipe is still open 1 s after the transaction, the command warns, stops reading and runs it.
@@ -481,11 +451,11 @@ internal static class HelpTopics
             The user's open connections and watches lose their access. Its keys and leases remain.
             """,
             "recoverkv user delete alice"),
-        "user get" => new(
+        "user show" => new(
             """
             A user may show itself. Showing another user needs the role root.
             """,
-            "recoverkv user get alice --detail"),
+            "recoverkv user show alice --detail"),
         "user list" => new(
             """
             Prints one name per line.
@@ -524,11 +494,11 @@ internal static class HelpTopics
             Watches that depend on the role end.
             """,
             "recoverkv role delete shop"),
-        "role get" => new(
+        "role show" => new(
             """
             Prints one line per permission. A user may show its own roles.
             """,
-            "recoverkv role get shop"),
+            "recoverkv role show shop"),
         "role list" => new(
             """
             Prints one name per line.
@@ -764,10 +734,11 @@ internal static class HelpTopics
             "recoverkv partition node1 --off"),
         "help" => new(
             """
-            Prints the same page as `COMMAND --help`.
+            Prints the same page as `COMMAND --help`. `recoverkv --help` lists the topics.
             """,
             "recoverkv help put",
-            "recoverkv help lease grant"),
+            "recoverkv help lease grant",
+            "recoverkv help exit-codes"),
         "completion" => new(
             """
             The script completes commands, options and the values of options. To load it in every shell, add this line

@@ -9,7 +9,8 @@ namespace RecoverKV.Host.Help;
 /// <param name="isShell">Whether the commands are typed in the shell, without the name of the program.</param>
 internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineAction
 {
-    private const int CommandColumn = 14, OptionColumn = 25, ExitCodeColumn = 5;
+    public const int OptionColumn = 25;
+    private const int CommandColumn = 14, TopicColumn = 15;
     private const string Program = "recoverkv ";
 
     /// <summary>Help is shown even if required arguments are missing.</summary>
@@ -55,32 +56,12 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         if (!isShell)
         {
             page.Lines("Examples", HelpTopics.Examples);
-            page.Table("Connection options (before or after the command)", OptionColumn,
-            [
-                ("-c, --contact HOST[:PORT],...", "The nodes to connect to; --endpoints is an alias. The default "
-                    + $"matches `up`: {Contacts.Default}."),
-                ($"{Profile.Option} PATH", "Take the nodes and certificates from this profile, or from `none`."),
-                ("--timeout DURATION", "The time limit for each request."),
-                ($"{SpaceOption.Name} NAME", "Use this key space instead of the default space."),
-                ("--zone NAME", "Prefer the nodes of this zone for reads and watches."),
-                ("--cacert FILE", "Use TLS, with this CA certificate."),
-                ("--cert FILE", "The client certificate."),
-                ("--key FILE", "The client's private key."),
-                ("--user NAME", "Log in as this user, with a password."),
-                ("--password-file FILE|-", "Read the password from here, and not from a prompt."),
-                (UserArguments.WithoutTls, UserArguments.WithoutTlsDescription),
-            ]);
-            page.Table("Other options", OptionColumn,
-            [
-                ("--json", "Print the result of a command as JSON."),
-                ("-h, --help", "Show help."),
-                ("--version", "Show the version."),
-            ]);
-            page.Table("Environment variables", OptionColumn, HelpTopics.Variables);
-            page.Table("Exit codes", ExitCodeColumn, [.. HelpTopics.ExitCodes.Select(e => ($"{e.Code}", e.Meaning))]);
+            page.Table("Help topics", TopicColumn, [.. GeneralTopics.All.Select(t => (t.Name, t.Summary))]);
         }
 
-        page.Paragraphs($"Run `{Prefix}help COMMAND` for the options and examples of a command.");
+        page.Paragraphs(
+            $"Run `{Prefix}help COMMAND` for the options and examples of a command"
+            + (isShell ? "." : ", or `recoverkv help TOPIC`."));
     }
 
     private void WriteCommand(HelpWriter page, Command command)
@@ -134,7 +115,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
 
     private static string LabelOf(Option option)
     {
-        var names = string.Join(", ", CommandTree.NamesOf(option).OrderBy(name => name.Length > 2));
+        var names = string.Join(", ", CommandTree.ShownNamesOf(option));
         if (option.ValueType == typeof(bool)) return names;
         return option.Arity.MinimumNumberOfValues == 0 && option.Arity.MaximumNumberOfValues == 1
             ? $"{names} [{option.HelpName}]"

@@ -21,7 +21,6 @@ internal static class Suggestions
         "ls" or "list" or "keys" => "scan",
         "log" => "history",
         "undo" or "rollback" => "revert",
-        "--time" => "--to-time",
         "export" => "dump",
         "snapshot" => "backup",
         "endpoint" or "member" => "status",

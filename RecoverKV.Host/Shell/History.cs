@@ -47,7 +47,7 @@ internal sealed class History
     private static bool MayHoldPassword(string line) =>
         line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is var words
         && (Array.Exists(words, CommandTree.MayHoldPassword) || words.Where(word => word != "--json").ToArray()
-            is ["user", "add" or "passwd", ..] or ["auth", "reset-root", ..]);
+            is ["user", "add" or "create" or "passwd", ..] or ["auth", "reset-root", ..]);
 
     /// <summary>Values may be private: nobody else may read the file.</summary>
     private void Save()

@@ -5,8 +5,7 @@ using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Transactions;
 
-/// <summary>The requests of a transaction: put, get and del, with the names that <c>etcdctl</c> has for their
-/// options.</summary>
+/// <summary>The requests of a transaction: put, get and del. They accept the options of <c>etcdctl</c>.</summary>
 internal sealed class TransactionRequests
 {
     private readonly Command _root = new("txn");
@@ -18,6 +17,7 @@ internal sealed class TransactionRequests
         AddPut(form);
         AddGet(form);
         AddDelete(form);
+        Spellings.AddTo(_root);
     }
 
     /// <summary>Makes an operation of the words of a request.</summary>
@@ -98,7 +98,7 @@ internal sealed class TransactionRequests
         _requests.Add(command, read);
     }
 
-    private static Option<bool> Previous() => Arguments.Flag("--prev-kv", "");
+    private static Option<bool> Previous() => Arguments.Flag("--previous", "");
 
     private static Option<string> OneOf(string name, params string[] values)
     {

@@ -17,6 +17,10 @@ internal sealed class MembershipService(
 
     private Roster Roster => log.View.Roster ?? Roster.Configured(context.Options);
 
+    private NodeId[] Excluded => leadership.Status?.Excluded ?? [];
+
+    private RosterEditor Editor => new(log.View, Roster, context.Options, Excluded);
+
     /// <summary>Answers a request whose names and address are well formed.</summary>
     public MembershipVerdict Handle(MembershipRequest request)
     {
@@ -26,9 +30,7 @@ internal sealed class MembershipService(
         // A list has to wait too, because it would not show a previous member that is still needed.
         if (log.View.IsJoint) return Wait("a membership change is in progress");
         if (request.Action == MembershipAction.List) return Done;
-        var verdict = request.Action == MembershipAction.MoveSequencer
-            ? MoveSequencer(new NodeId(request.Node))
-            : Change(request);
+        var verdict = request.Action == MembershipAction.MoveSequencer ? MoveSequencer(request) : Change(request);
         // A new sequencer has yet to hear from the others, and to admit its predecessor again.
         return verdict.Status is MembershipStatus.Unsafe
             && context.Now - election.ElectedAt < context.Options.SilenceLimit
@@ -39,8 +41,7 @@ internal sealed class MembershipService(
     private MembershipVerdict Change(MembershipRequest request)
     {
         var (view, roster) = (log.View, Roster);
-        var excluded = leadership.Status?.Excluded ?? [];
-        var (change, refusal) = new RosterEditor(view, roster, context.Options, excluded).Apply(request);
+        var (change, refusal) = Editor.Apply(request);
         if (change is null && refusal is null) return Done;
         if (request.Version != roster.Version)
         {
@@ -55,26 +56,16 @@ internal sealed class MembershipService(
             return HandOver(view.InSync.First(node => node != context.Self.Node));
         NodeId[] inSync = [.. change.Members.Where(view.IsInSync).Select(member => member.Node)];
         // A distant member joins the set if the remaining members need it for a majority, and gets time to answer.
-        var joining = excluded.Where(node => change.Members.Any(member => member.Node == node))
+        var joining = Excluded.Where(node => change.Members.Any(member => member.Node == node))
             .Take(change.Members.Length / 2 + 1 - inSync.Length).ToArray();
         change = change with { Roster = WithOwnAddress(change.Roster) with { Version = roster.Version + 1 } };
         election.Canvass(new ElectionPurpose([.. inSync, .. joining], JoinDelay: joining.Length, Change: change));
         return Wait("the members have not accepted the change yet");
     }
 
-    private MembershipVerdict MoveSequencer(NodeId to)
-    {
-        if (to == context.Self.Node) return Done;
-        if (Roster.Find(to) is null) return RosterEditor.Unknown(to, Roster);
-        return log.View.InSync.Contains(to)
-            ? HandOver(to)
-            : new(
-                MembershipStatus.Unsafe,
-                $"{to} is not in-sync, so it cannot be the sequencer"
-                + (leadership.Status?.Excluded.Contains(to) == true
-                    ? "; if it is far away, raise recoverkv.tolerated-delay first"
-                    : ""));
-    }
+    private MembershipVerdict MoveSequencer(MembershipRequest request) => request.Node == context.Self.Node.Name
+        ? Done
+        : Editor.Apply(request).Refusal ?? HandOver(new NodeId(request.Node));
 
     private MembershipVerdict HandOver(NodeId to)
     {

@@ -31,13 +31,14 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
             MembershipAction.Replace => Replace(new NodeId(request.Replaces), node, request.Address),
             MembershipAction.Remove => Remove(node),
             MembershipAction.Update => Update(node, request.Address),
+            MembershipAction.MoveSequencer => CheckSequencer(node),
             MembershipAction.RaiseLimits => RaiseLimits(request.MaxKeyBytes, request.MaxValueBytes),
             _ => default,
         };
     }
 
     /// <summary>The refusal of a request for a node that the cluster does not have.</summary>
-    public static MembershipVerdict Unknown(NodeId node, Roster roster) => new(
+    private static MembershipVerdict Unknown(NodeId node, Roster roster) => new(
         MembershipStatus.UnknownNode,
         $"the cluster has no node {node}; its nodes are {string.Join(", ", roster.Nodes.Select(n => n.Node))}");
 
@@ -148,6 +149,17 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
                 $"{node} is in service at {known.Address}, and a wrong address would cut it off; stop it, or restart "
                 + "it at its new address, and then repeat the request")
             : Change(roster.With(updated, known));
+    }
+
+    // A hand-over changes neither the roster nor the members.
+    private Edit CheckSequencer(NodeId node)
+    {
+        if (roster.Find(node) is null) return new Edit(Refusal: Unknown(node, roster));
+        if (view.InSync.Contains(node)) return default;
+        return Refuse(
+            MembershipStatus.Unsafe,
+            $"{node} is not in-sync, so it cannot be the sequencer"
+            + (excluded.Contains(node) ? "; if it is far away, raise recoverkv.tolerated-delay first" : ""));
     }
 
     private Edit RaiseLimits(int key, int value)

@@ -121,7 +121,8 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         _ => "only the sequencer can expire leases",
     };
 
-    private string? Check(ChangeAccess change)
+    /// <summary>What is wrong with a change of users and roles, in one line; null if nothing is.</summary>
+    public string? Check(ChangeAccess change)
     {
         var action = change.Action;
         if (action is >= AccessAction.AddUser and <= AccessAction.RevokeRole && !Principal.IsName(change.User))

@@ -1,16 +1,17 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 using static RecoverKV.Host.Commands.AccessText;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>role add|delete|get|list|grant-permission|revoke-permission</c></summary>
+/// <summary><c>role add|delete|show|list|grant-permission|revoke-permission</c></summary>
 internal static class RoleCommands
 {
     public static Command Create(CommandContext context) => JsonOutput.Group(
         "role", "Manage roles and their permissions on keys",
-        Add(context), Delete(context), Get(context), List(context), Grant(context), Revoke(context));
+        Add(context), Delete(context), Show(context), List(context), Grant(context), Revoke(context));
 
     /// <summary>A role with what it allows. For the role root that is everything, whether or not it was
     /// added.</summary>
@@ -48,18 +49,21 @@ internal static class RoleCommands
             "delete", "Delete a role, and revoke it from all users", async (parsed, client, cancellation) =>
             {
                 var role = parsed.GetRequiredValue(name);
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await AccessDryRun.RunAsync(
+                        context.Terminal, parsed, client, new(AccessAction.DeleteRole) { Role = role }, cancellation);
                 await client.DeleteRoleAsync(role, cancellation);
                 return Print(context.Terminal, parsed, $"Role {role} deleted", json => json.WriteString("role", role));
             });
-        return command.With(name);
+        return command.With(name, ChangeSummary.NewOption());
     }
 
-    private static Command Get(CommandContext context)
+    private static Command Show(CommandContext context)
     {
         var name = Role();
         ByteFormOptions bytes = null!;
         var command = context.NewCommand(
-            "get", "Show the permissions of a role", async (parsed, client, cancellation) =>
+            "show", "Show the permissions of a role", async (parsed, client, cancellation) =>
             {
                 var role = await GetAsync(client, parsed.GetRequiredValue(name), cancellation);
                 var form = bytes.Read(parsed);
@@ -112,6 +116,11 @@ internal static class RoleCommands
             var (role, range, form) = (parsed.GetRequiredValue(name), keys.Read(parsed), keys.FormOf(parsed));
             return async (client, cancellation) =>
             {
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await AccessDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(AccessAction.RevokePermission) { Role = role, Permission = new(default, range) },
+                        cancellation);
                 await client.RevokePermissionAsync(role, range, cancellation);
                 var text = $"Permission on {RoleText.Of(range, form)} is revoked from role {role}";
                 return Print(context.Terminal, parsed, text, json =>
@@ -123,7 +132,7 @@ internal static class RoleCommands
         });
         command.Add(name);
         keys = new PermissionRangeArguments(command);
-        return command;
+        return command.With(ChangeSummary.NewOption());
     }
 
     private static PermissionType TypeOf(string text) => text.ToUpperInvariant() switch

@@ -1,16 +1,18 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Server;
 using static RecoverKV.Host.Commands.AccessText;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>user add|delete|get|list|passwd|grant-role|revoke-role</c></summary>
+/// <summary><c>user add|delete|show|list|passwd|grant-role|revoke-role</c></summary>
 internal static class UserCommands
 {
     public static Command Create(CommandContext context) => JsonOutput.Group(
         "user", "Manage users, their passwords and their roles",
-        Add(context), Delete(context), Get(context), List(context), ChangePassword(context),
+        Add(context), Delete(context), Show(context), List(context), ChangePassword(context),
         ChangeRole(context, grants: true), ChangeRole(context, grants: false));
 
     private static Command Add(CommandContext context)
@@ -53,17 +55,20 @@ internal static class UserCommands
         var command = context.NewCommand("delete", "Delete a user", async (parsed, client, cancellation) =>
         {
             var user = parsed.GetRequiredValue(name);
+            if (ChangeSummary.IsDryRun(parsed))
+                return await AccessDryRun.RunAsync(
+                    context.Terminal, parsed, client, new(AccessAction.DeleteUser) { User = user }, cancellation);
             await client.DeleteUserAsync(user, cancellation);
             return Print(context.Terminal, parsed, $"User {user} deleted", json => json.WriteString("user", user));
         });
-        return command.With(name);
+        return command.With(name, ChangeSummary.NewOption());
     }
 
-    private static Command Get(CommandContext context)
+    private static Command Show(CommandContext context)
     {
         var name = User();
         var detail = Arguments.Flag("--detail", "Also show the permissions of each role.");
-        var command = context.NewCommand("get", "Show the roles of a user", async (parsed, client, cancellation) =>
+        var command = context.NewCommand("show", "Show the roles of a user", async (parsed, client, cancellation) =>
         {
             var user = await client.GetUserAsync(parsed.GetRequiredValue(name), cancellation);
             List<RoleInfo> details = [];
@@ -120,6 +125,10 @@ internal static class UserCommands
             async (parsed, client, cancellation) =>
             {
                 var (user, role) = (parsed.GetRequiredValue(userName), parsed.GetRequiredValue(roleName));
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await AccessDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(AccessAction.RevokeRole) { User = user, Role = role }, cancellation);
                 await (grants
                     ? client.GrantRoleAsync(user, role, cancellation)
                     : client.RevokeRoleAsync(user, role, cancellation));
@@ -130,6 +139,7 @@ internal static class UserCommands
                     json.WriteString("role", role);
                 });
             });
+        if (!grants) command.Add(ChangeSummary.NewOption());
         return command.With(userName, roleName);
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.Json;
+using RecoverKV.Host.Help;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Changes;
@@ -36,6 +37,10 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
 
     public static bool IsDryRun(ParseResult parsed) => parsed.CommandResult.Children
         .Any(child => child is OptionResult { Option.Name: DryRun } option && option.GetValueOrDefault<bool>());
+
+    /// <summary>The command as an action, such as "user-delete".</summary>
+    public static string ActionOf(ParseResult parsed) =>
+        ShowHelpAction.PathOf(parsed.CommandResult.Command).Replace(' ', '-');
 
     public static string Show(DateTimeOffset time) => $"{time.UtcDateTime:s}Z";
 

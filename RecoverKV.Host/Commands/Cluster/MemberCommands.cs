@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Spaces;
 using RecoverKV.Server;
 
@@ -16,11 +17,8 @@ internal static class MemberCommands
     private static Command List(CommandContext context)
     {
         var stale = Arguments.Stale();
-        var format = new Option<string>("--format")
-        {
-            HelpName = "text|json",
-            Description = "The output format; json is the same as --json. Default: text.",
-        };
+        // Another spelling of --json.
+        var format = new Option<string>("--format", "-f") { Hidden = true };
         format.AcceptOnlyFromAmong("text", "json");
         var command = context.NewCommand("list", "List the members, learners and observers",
             async (parsed, client, cancellation) =>
@@ -90,11 +88,16 @@ internal static class MemberCommands
             async (parsed, client, cancellation) =>
             {
                 var (replaced, node) = (parsed.GetRequiredValue(old), parsed.GetRequiredValue(name));
+                var at = parsed.GetRequiredValue(address);
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await MemberDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(0, MembershipAction.Replace) { Node = node, Address = at, Replaces = replaced },
+                        cancellation);
                 var leaving = new LeavingNodes(client, context.Terminal, replaced);
                 // The replicas wait if they can, so that the new node may take them.
                 await leaving.ClearAsync(onlyIfNeeded: true, cancellation);
-                var after = await client.ReplaceMemberAsync(
-                    replaced, node, parsed.GetRequiredValue(address), null, cancellation);
+                var after = await client.ReplaceMemberAsync(replaced, node, at, null, cancellation);
                 await ReportAddedAsync(
                     context.Terminal, parsed, after, node,
                     parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node, replaced) : null,
@@ -102,7 +105,7 @@ internal static class MemberCommands
                 if (parsed.GetValue(wait)) await leaving.ClearAsync(onlyIfNeeded: false, cancellation);
                 return ExitCode.Done;
             });
-        return command.With(old, name, address, wait);
+        return command.With(old, name, address, wait, ChangeSummary.NewOption());
     }
 
     private static Command Remove(CommandContext context)
@@ -114,6 +117,10 @@ internal static class MemberCommands
                 var node = parsed.GetRequiredValue(name);
                 var before = await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation);
                 var isListed = before.Members.Any(member => member.Name == node);
+                if (isListed && ChangeSummary.IsDryRun(parsed))
+                    return await MemberDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(0, MembershipAction.Remove) { Node = node }, cancellation);
                 var leaving = new LeavingNodes(client, context.Terminal, node);
                 if (isListed) await leaving.ClearAsync(onlyIfNeeded: false, cancellation);
                 if (isListed) await client.RemoveMemberAsync(node, before.Version, cancellation);
@@ -128,7 +135,7 @@ internal static class MemberCommands
                 });
                 return ExitCode.Done;
             });
-        return command.With(name);
+        return command.With(name, ChangeSummary.NewOption());
     }
 
     private static Command Update(CommandContext context)
@@ -138,15 +145,19 @@ internal static class MemberCommands
         var command = context.NewCommand("update", "Change the address of a node",
             async (parsed, client, cancellation) =>
             {
-                var node = parsed.GetRequiredValue(name);
-                var after = await client.UpdateMemberAsync(node, parsed.GetRequiredValue(address), null, cancellation);
+                var (node, at) = (parsed.GetRequiredValue(name), parsed.GetRequiredValue(address));
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await MemberDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(0, MembershipAction.Update) { Node = node, Address = at }, cancellation);
+                var after = await client.UpdateMemberAsync(node, at, null, cancellation);
                 var member = Promotion.Find(after, node);
                 JsonOutput.Print(
                     context.Terminal, parsed, FailureText.OneLine($"The address of {node} is {member.Address}."),
                     json => json.WriteMember(member));
                 return ExitCode.Done;
             });
-        return command.With(name, address);
+        return command.With(name, address, ChangeSummary.NewOption());
     }
 
     // A person needs the start command before the wait, and a script needs the final state after it.

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
@@ -16,12 +18,16 @@ internal static class SequencerCommands
             async (parsed, client, cancellation) =>
             {
                 var name = parsed.GetRequiredValue(node);
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await MemberDryRun.RunAsync(
+                        context.Terminal, parsed, client,
+                        new(0, MembershipAction.MoveSequencer) { Node = name }, cancellation);
                 await client.MoveSequencerAsync(name, cancellation);
                 JsonOutput.Print(
                     context.Terminal, parsed, FailureText.OneLine($"The sequencer is {name}."),
                     json => json.WriteString("sequencer", name));
                 return ExitCode.Done;
             });
-        return command.With(node, JsonOutput.NewOption());
+        return command.With(node, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 }

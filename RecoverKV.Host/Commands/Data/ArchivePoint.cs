@@ -23,6 +23,7 @@ internal sealed class ArchivePoint
 
     public ArchivePoint(Command command)
     {
+        _revision.Aliases.Add("--to-revision");
         command.With(_time, _revision, _uid);
         Archive = new ArchiveOptions(command);
     }

@@ -24,7 +24,6 @@ internal sealed class KeyLifeOptions
     public KeyLifeOptions(Command command)
     {
         // The name that `etcdctl` has for it.
-        _keepLease.Aliases.Add("--ignore-lease");
         _all = [_lease, _timeToLive, _keepLease];
         command.With(_all);
         command.Validators.Add(result =>

@@ -8,7 +8,7 @@ using RecoverKV.Server;
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>scan [PREFIX] [--from KEY] [--to KEY] [--after KEY] [--revision N] [--limit N] [--reverse]
-/// [--count|--keys] [--hex|--base64] [--stale] [--format F|--json]</c></summary>
+/// [--count-only|--keys-only] [--hex|--base64] [--stale] [--format F|--json]</c></summary>
 internal static class ScanCommand
 {
     public static Command Create(CommandContext context)
@@ -20,8 +20,8 @@ internal static class ScanCommand
         var revision = Arguments.Revision("Read the keys as of this revision.");
         var limit = Arguments.Limit("Print at most N keys.");
         var reverse = Arguments.Flag("--reverse", "Print in descending key order.");
-        var keys = Arguments.Flag("--keys", "Print only the keys, one per line.");
-        var count = Arguments.Flag("--count", "Print only the number of keys.");
+        var keys = Arguments.Flag("--keys-only", "Print only the keys, one per line.");
+        var count = Arguments.Flag("--count-only", "Print only the number of keys.");
         var stale = Arguments.Stale();
         var format = FormatOption.Create();
         var json = JsonOutput.NewOption();
@@ -64,9 +64,10 @@ internal static class ScanCommand
             if (result.GetValue(count)
                 && new Option[] { after, limit, reverse, keys, format }
                     .Any(o => result.GetResult(o) is { Implicit: false }))
-                result.AddError("scan: --count cannot be used with --after, --limit, --reverse, --keys or --format");
+                result.AddError(
+                    "scan: --count-only cannot be used with --after, --limit, --reverse, --keys-only or --format");
             if (result.GetValue(keys) && result.GetResult(format) is { Implicit: false })
-                result.AddError("scan: --keys and --format cannot be used together");
+                result.AddError("scan: --keys-only and --format cannot be used together");
             if (result.GetValue(json) && result.GetResult(format) is { Implicit: false })
                 result.AddError("scan: --json and --format cannot be used together");
         });

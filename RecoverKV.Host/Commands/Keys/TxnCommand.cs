@@ -1,12 +1,13 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Shell;
 using RecoverKV.Host.Transactions;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>txn [--hex|--base64]</c></summary>
+/// <summary><c>txn [--dry-run] [--hex|--base64]</c></summary>
 internal static class TxnCommand
 {
     public static Command Create(CommandContext context)
@@ -23,6 +24,8 @@ internal static class TxnCommand
                     lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(FailureText.OneLine(t)) : null,
                     terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
+                if (ChangeSummary.IsDryRun(parsed))
+                    return await TransactionDryRun.RunAsync(terminal, parsed, client, transaction, cancellation);
                 var result = await client.TransactAsync(transaction, cancellation);
                 var requests = result.Succeeded ? transaction.Then : transaction.Else;
                 if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, requests, result, form);
@@ -30,7 +33,7 @@ internal static class TxnCommand
                 return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
             });
         bytes = new ByteFormOptions(command, "keys and values, in both input and output");
-        return command.With(JsonOutput.NewOption());
+        return command.With(ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 
     private static void WriteJson(

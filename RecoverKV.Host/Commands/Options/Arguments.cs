@@ -154,12 +154,7 @@ internal static class Arguments
         Parsed<long>(name, description, "N", "a uid (a positive integer)", PositiveOf);
 
     /// <summary>A revision; 0 if it is not said.</summary>
-    public static Option<long> Revision(string description)
-    {
-        var option = Parsed<long>("--revision", description, "N", RevisionText, PositiveOf);
-        option.Aliases.Add("--rev");
-        return option;
-    }
+    public static Option<long> Revision(string description) => Revision("--revision", description);
 
     /// <summary>The same under another name.</summary>
     public static Option<long> Revision(string name, string description) =>

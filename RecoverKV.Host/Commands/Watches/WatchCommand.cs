@@ -16,7 +16,6 @@ internal static class WatchCommand
         var only = Arguments.Text("--only", "KEY", "Watch only this key.");
         var revision = Arguments.Revision("Start at this revision (inclusive). Default: only new changes.");
         var previous = Arguments.Flag("--previous", "Also print the previous value, on a separate \"old\" line.");
-        previous.Aliases.Add("--prev-kv");
         var noPuts = Arguments.Flag("--no-puts", "Report only deletes.");
         var noDeletes = Arguments.Flag("--no-deletes", "Report only puts.");
         var limit = Arguments.Limit("Exit after N events.");

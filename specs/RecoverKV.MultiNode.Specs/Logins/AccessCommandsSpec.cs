@@ -106,6 +106,44 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         Assert.False((await secured.Root.GetAsync("sensor/k")).Exists);
     }
 
+    [Fact]
+    public async Task A_dry_run_names_the_affected_users_and_changes_nothing()
+    {
+        await AddAsync(secured.Root, "dry");
+        var before = await RunAsync("user show dry --detail", "root");
+        string[] lines =
+        [
+            "user delete dry", "user revoke-role dry dry", "role delete dry",
+            "role revoke-permission dry dry/ --prefix",
+        ];
+        foreach (var line in lines)
+        {
+            Assert.EndsWith("\n  users    'dry'\n", (await RunAsync($"{line} --dry-run", "root")).Output);
+            Assert.Equal(await FailureAsync(line, "dry"), await FailureAsync($"{line} --dry-run", "dry"));
+        }
+
+        Assert.Equal(before, await RunAsync("user show dry --detail", "root"));
+        Assert.Equal(
+            await FailureAsync("member remove n2", "dry"), await FailureAsync("member remove n2 --dry-run", "dry"));
+        Assert.Equal(5, (await RunAsync("txn --dry-run", "dry", "\nput other 1\n\n\n")).Code);
+    }
+
+    [Theory]
+    [InlineData("user delete root")]
+    [InlineData("user delete nobody")]
+    [InlineData("user revoke-role root none")]
+    [InlineData("role delete root")]
+    [InlineData("role revoke-permission none k")]
+    [InlineData("member replace n1 n1 host:1")]
+    [InlineData("member update n2 nonsense")]
+    [InlineData("sequencer move n9")]
+    public async Task A_dry_run_is_refused_as_its_command_is(string line)
+    {
+        var dryRun = await RunAsync($"{line} --dry-run", "root");
+        Assert.NotEqual(0, dryRun.Code);
+        Assert.Equal(await RunAsync(line, "root"), dryRun);
+    }
+
     [Theory]
     [InlineData("get k --user ann:s3cret")]
     [InlineData("--user=ann:s3cret get k")]
@@ -113,6 +151,7 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
     [InlineData("--password=s3cret get k")]
     [InlineData("user add ann:s3cret")]
     [InlineData("user add ann s3cret")]
+    [InlineData("user create ann s3cret")]
     [InlineData("user add ann --new-user-password=s3cret")]
     [InlineData("user passwd ann s3cret")]
     public async Task A_password_as_an_argument_is_refused_and_neither_repeated_nor_kept(string line)

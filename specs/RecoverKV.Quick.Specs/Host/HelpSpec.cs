@@ -36,17 +36,27 @@ public sealed class HelpSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("\nExit codes:\n  0  Success")]
-    [InlineData("\n  1  The key, lease, user or role does not exist")]
-    [InlineData("\n  2  Invalid arguments")]
-    [InlineData("\n  3  Not applied")]
-    [InlineData("\n  4  Outcome unknown")]
-    [InlineData("\n  5  Access denied")]
+    [InlineData("exit-codes", "Exit codes:\n  0  Success")]
+    [InlineData("exit-codes", "\n  1  The key, lease, user or role does not exist")]
+    [InlineData("exit-codes", "\n  2  Invalid arguments")]
+    [InlineData("exit-codes", "\n  3  Not applied")]
+    [InlineData("exit-codes", "\n  4  Outcome unknown")]
+    [InlineData("exit-codes", "\n  5  Access denied")]
+    [InlineData("options", "--contact HOST[:PORT]")]
+    [InlineData("environment", "RECOVERKV_CONTACT")]
+    public async Task The_overview_leaves_the_details_to_a_topic(string topic, string text)
+    {
+        var (overview, page) = (await HelpAsync(""), (await CommandRun.OfAsync(["help", topic])).Output);
+        Assert.Contains($"\n  {topic} ", overview, StringComparison.Ordinal);
+        Assert.DoesNotContain(text, overview, StringComparison.Ordinal);
+        Assert.Contains(text, page, StringComparison.Ordinal);
+        Assert.DoesNotContain(page.Split('\n'), line => line.Length > 80);
+    }
+
+    [Theory]
     [InlineData("sequencer (leader)")]
     [InlineData("checkpoint (snapshot)")]
-    [InlineData("--contact HOST[:PORT]")]
-    [InlineData("RECOVERKV_CONTACT")]
-    public async Task The_overview_explains_exit_codes_terms_and_connections(string text) =>
+    public async Task The_overview_explains_its_terms(string text) =>
         Assert.Contains(text, await HelpAsync(""), StringComparison.Ordinal);
 
     [Fact]

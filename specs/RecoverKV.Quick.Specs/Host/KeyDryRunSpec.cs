@@ -13,13 +13,15 @@ public sealed class KeyDryRunSpec
     [InlineData("lease revoke 8", 1, "absent: lease 8")]
     [InlineData("compact 3", 0, "history before revision 3")]
     [InlineData("compact 99", 3, "revision")]
-    public async Task A_dry_run_shows_what_would_go_and_keeps_it(string line, int code, string text)
+    [InlineData("txn", 0, ": 2 found", "\ndel a --prefix\nput b 1\n\n\n")]
+    [InlineData("txn --json", 1, "\"deletes\":[{\"count\":1}]", "ver(\"a1\") = \"9\"\n\nput b 1\n\ndel a1\n\n")]
+    public async Task A_dry_run_shows_what_would_go_and_keeps_it(string line, int code, string text, string input = "")
     {
         await using var cluster = new FakeCluster();
         foreach (var step in new[] { "lease grant 1h --id 7", "put a1 1 --lease 7", "put a2 2" })
             await CommandRun.OfAsync(cluster, step);
 
-        var run = await CommandRun.OfAsync(cluster, $"{line} --dry-run");
+        var run = await CommandRun.OfAsync(cluster, $"{line} --dry-run", input);
 
         Assert.Equal(code, run.Code);
         Assert.Contains(text, run.Output + run.Error);

@@ -103,12 +103,14 @@ public sealed class NodeProceduresSpec
         await pool.RestartAsync("node5");
         await tenants.RunAsync($"member replace node2 node5 {pool.AddressOf("node5")} --wait");
         await tenants.WipeAsync("node2");
-        await tenants.RunAsync("member remove node3");
+        Assert.Contains("the key space c from node3", await tenants.RunAsync("member remove node3 --dry-run"));
+        Assert.Contains("moved the key space c from node3", await tenants.RunAsync("member remove node3"));
         await tenants.WipeAsync("node3");
         await tenants.UntilReadyAsync();
         await tenants.CheckAsync();
 
         // Three nodes are left for three replicas, and a removed one counts as gone while it still runs.
+        Assert.Contains("short of replicas: a, b", await tenants.RunAsync("member remove node5 --dry-run"));
         Assert.Contains("short of replicas: a, b", await tenants.RunAsync("member remove node5"));
         Assert.Contains("a would lose its quorum", await tenants.RunAsync("pool vacate node4", 3));
         await tenants.WipeAsync("node5");
