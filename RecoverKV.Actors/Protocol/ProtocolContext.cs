@@ -60,16 +60,10 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     public TimeSpan ResendInterval => Options.ResendInterval + ResponseGrace;
 
     /// <summary>R18: for how long the resting replica of a live node may be silent, unless a call needs it.</summary>
-    public TimeSpan HungAfter => HasBug(InjectedBugs.LiveNodeSuspected) ? default : 5 * Options.RestInterval + Grace;
-
-    /// <summary>The bugs that a spec has injected.</summary>
-    public InjectedBugs Bugs { get; set; }
+    public TimeSpan HungAfter => 5 * Options.RestInterval + Grace;
 
     /// <summary>What the host must carry out.</summary>
     public List<Effect> Effects { get; } = [];
-
-    /// <summary>Whether a spec has injected this bug.</summary>
-    public bool HasBug(InjectedBugs bug) => Bugs == bug;
 
     /// <inheritdoc cref="INodeLiveness.AliveFor"/>
     public TimeSpan AliveFor(NodeId node) => Options.Liveness?.AliveFor(node) ?? TimeSpan.Zero;
@@ -81,16 +75,6 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster
         ? ([.. roster.Named], roster.Limits(Options))
         : (Options.Nodes, Options.RequestLimits);
-
-    /// <summary>Whether a replica counts towards a majority of the members of a view.</summary>
-    public bool Votes(View view, MemberId replica) =>
-        view.HasMember(replica)
-        || (HasBug(InjectedBugs.LearnerVotes) && view.Learners.Any(learner => learner.Node == replica.Node));
-
-    /// <summary>R15: whether these replicas include a majority of the previous members, if the view is
-    /// joint.</summary>
-    public bool HasPreviousMajority(View view, Func<MemberId, bool> replicas) =>
-        View.IsMajority(view.Roster?.Previous ?? [], replicas) || HasBug(InjectedBugs.OneMajorityOnly);
 
     /// <summary>Adds an effect.</summary>
     public void Emit(Effect effect) => Effects.Add(effect);

@@ -51,13 +51,6 @@ public sealed partial class ReplicaCore
         _dispatcher = new MessageDispatcher(context, _parts);
     }
 
-    /// <summary>The bugs that a spec has injected.</summary>
-    internal InjectedBugs InjectedBugs
-    {
-        get => _context.Bugs;
-        init => _context.Bugs = State.InjectedBugs = value;
-    }
-
     /// <summary>R10: checkpoints, which the host schedules and writes.</summary>
     internal Checkpoints Checkpoints => _parts.Checkpoints;
 
@@ -77,8 +70,7 @@ public sealed partial class ReplicaCore
     {
         _parts.Log.Replay(fact);
         // Until all events that the checkpoint covers are replayed, the log may hold entries that a later one drops.
-        if (FactCount >= _parts.Log.Base.Fact || _context.HasBug(InjectedBugs.CheckpointCommitsEarly))
-            _parts.Applier.ApplyCommitted();
+        if (FactCount >= _parts.Log.Base.Fact) _parts.Applier.ApplyCommitted();
     }
 
     /// <summary>Before <see cref="Start"/>: an earlier process left an incomplete copy of a peer's
@@ -118,8 +110,7 @@ public sealed partial class ReplicaCore
         _parts.Isolation.Reached();
         _parts.Transfer.Start();
         _parts.ElectionTimer.Start(silentSince ?? now);
-        if (_parts.Log.HasView && !_context.HasBug(InjectedBugs.LeaseForgottenInRestart))
-            _parts.Notes.AssumeGrants(silentSince ?? now);
+        if (_parts.Log.HasView) _parts.Notes.AssumeGrants(silentSince ?? now);
         _parts.Recovery.Start(lost, FactCount);
         _parts.Identity.CheckOwnData();
         // The previous process may have ended between its last checkpoint and the truncation.

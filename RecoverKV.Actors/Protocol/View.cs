@@ -96,6 +96,9 @@ public sealed record View
     internal static bool IsMajority(MemberId[] members, Func<MemberId, bool> replicas) =>
         members.Length == 0 || members.Count(replicas) > members.Length / 2;
 
+    /// <summary>R15: whether these replicas include a majority of the previous members, if it is joint.</summary>
+    internal bool HasPreviousMajority(Func<MemberId, bool> replicas) => IsMajority(Roster?.Previous ?? [], replicas);
+
     /// <summary>Whether this replica, with this disk, must acknowledge writes.</summary>
     public bool IsInSync(MemberId member) => HasMember(member) && Array.IndexOf(InSync, member.Node) >= 0;
 

@@ -31,8 +31,7 @@ public sealed partial class KeyValueState
         if (!_access.IsEnabled) return null;
         if (rules.Rights is null) return rules.Check(request)!.To(request);
         return request.Session == 0 || Sessions.IsOwnedBy(request.Session, rules.Rights.Owner)
-            || HasBug(InjectedBugs.SessionOwnerIgnored)
-                ? null
-                : new WriteAnswer(request.Session, request.Number, WriteStatus.SessionUnknown, 0, []);
+            ? null
+            : new WriteAnswer(request.Session, request.Number, WriteStatus.SessionUnknown, 0, []);
     }
 }

@@ -29,30 +29,29 @@ public sealed partial class KeyValueState
     /// <summary>The bytes that the paused request has deleted so far.</summary>
     internal long PartlyDeleted => IsPaused ? _bytesBefore - Bytes : 0;
 
-    private long AppliedPoint =>
-        _paused is null || HasBug(InjectedBugs.PartialDeleteVisible) ? KeySpace.Newest : _paused.Point;
+    private long AppliedPoint => _paused is null ? KeySpace.Newest : _paused.Point;
 
     /// <summary>Applies the request at the uid after <see cref="Applied"/>: at most once for each request
     /// (R9).</summary>
     /// <param name="uid">Its position.</param>
     /// <param name="request">The request.</param>
-    /// <param name="forget">Whether to skip storing the response; only for specs.</param>
+    /// <param name="forget">Has no effect. It remains for callers of earlier releases.</param>
     /// <param name="maxBytes">The approximate limit on the bytes that a transaction reads for its response. It does not
     /// affect the state.</param>
     public WriteAnswer Apply(Uid uid, WriteRequest request, bool forget = false, long maxBytes = long.MaxValue)
     {
         var budget = long.MaxValue;
-        return ApplyStep(uid, request, forget, maxBytes, ref budget)!;
+        return ApplyStep(uid, request, maxBytes, ref budget)!;
     }
 
     /// <summary>Like <see cref="Apply"/>, but a command spends the budget on the keys that it deletes. Returns null if
     /// the budget ran out; the same request must then be passed again.</summary>
-    internal WriteAnswer? ApplyStep(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
+    internal WriteAnswer? ApplyStep(Uid uid, WriteRequest request, long maxBytes, ref long budget)
     {
         if (uid != Applied.Next) throw new InvariantViolationException($"uid {uid} cannot be applied after {Applied}");
         var changes = _keys.History.Last;
-        var answer = _paused is not null ? Continue(_paused, uid, request, forget, ref budget)
-            : Begin(uid, request, forget, maxBytes, ref budget);
+        var answer = _paused is not null ? Continue(_paused, uid, request, ref budget)
+            : Begin(uid, request, maxBytes, ref budget);
         _keys.Sweep(SweptChanges + 2 * (int)(_keys.History.Last - changes));
         if (answer is null) return null;
         _expected.Remove(uid, request);
@@ -61,7 +60,7 @@ public sealed partial class KeyValueState
         return answer;
     }
 
-    private WriteAnswer? Begin(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
+    private WriteAnswer? Begin(Uid uid, WriteRequest request, long maxBytes, ref long budget)
     {
         var (isOwn, rules) = (request.Session == OfSequencer, RulesFor(request.Principal));
         if (!isOwn && RefuseNonOwner(request, rules) is { } refusal) return refusal;
@@ -74,29 +73,29 @@ public sealed partial class KeyValueState
         if (!isOwn && Sessions.Settled(uid, request) is { } settled) return RebuildResponse(request, settled, maxBytes);
         var point = _keys.History.Last;
         if (!isOwn && rules.Check(request) is { } denial)
-            return Complete(uid, request, forget, point, WriteStatus.Invalid, [], null, denial);
+            return Complete(uid, request, point, WriteStatus.Invalid, [], null, denial);
         _leases.Writer = rules.Rights;
         _bytesBefore = Bytes;
         if (request.Command is { } command)
         {
             var run = new CommandRun(this, uid, command, maxBytes);
-            return Continue(new PausedCommand(run, point, Count, Digest), uid, request, forget, ref budget);
+            return Continue(new PausedCommand(run, point, Count, Digest), uid, request, ref budget);
         }
 
         var status = Execute(uid, request, out var previous);
-        return Complete(uid, request, forget, point, status, previous, null, null);
+        return Complete(uid, request, point, status, previous, null, null);
     }
 
-    private WriteAnswer? Continue(PausedCommand command, Uid uid, WriteRequest request, bool forget, ref long budget)
+    private WriteAnswer? Continue(PausedCommand command, Uid uid, WriteRequest request, ref long budget)
     {
         var run = command.Run;
         _paused = run.Advance(ref budget) ? null : command;
         if (IsPaused) return null;
-        return Complete(uid, request, forget, command.Point, run.Status, [], run.Outcome, run.Failure);
+        return Complete(uid, request, command.Point, run.Status, [], run.Outcome, run.Failure);
     }
 
     private WriteAnswer Complete(
-        Uid uid, WriteRequest request, bool forget, long point, WriteStatus status, Version?[] previous,
+        Uid uid, WriteRequest request, long point, WriteStatus status, Version?[] previous,
         TransactionOutcome? outcome, Denial? denial)
     {
         // All changes of a request are one revision.
@@ -107,7 +106,7 @@ public sealed partial class KeyValueState
         {
             Error = denial?.Error ?? AccessError.None,
         };
-        if (request.Session != OfSequencer && !forget) Sessions.Keep(answer);
+        if (request.Session != OfSequencer) Sessions.Keep(answer);
         return answer;
     }
 }

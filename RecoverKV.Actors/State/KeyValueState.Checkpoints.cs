@@ -18,20 +18,16 @@ public sealed partial class KeyValueState
         _keys.History.First, _keys.History.Last, _leases.Clock.Reading, _access.Records.Count);
 
     /// <summary>R10: begins a capture of the changes since the last one. Only one may be in progress.</summary>
-    /// <param name="movesOn">An injected bug: keys are emitted with their latest values.</param>
-    /// <param name="losesOrder">An injected bug: the last use of each session is not recorded.</param>
-    internal StateCapture Capture(bool movesOn = false, bool losesOrder = false)
+    internal StateCapture Capture()
     {
         var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
         if (isAll) AbandonCapture();
         var leases = _leases.Capture();
-        if (HasBug(InjectedBugs.EndedLeasesKept)) leases = leases.Where(l => l.Record is not null);
         var history = _keys.History.RowsAfter(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(
-            Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess(),
-            losesOrder);
-        _keys.Changed.Begin(movesOn);
+            Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess());
+        _keys.Changed.Begin();
         Sessions.Changed.Begin(Sessions.All);
         return capture;
     }

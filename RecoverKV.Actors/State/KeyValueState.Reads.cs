@@ -87,8 +87,7 @@ public sealed partial class KeyValueState
             if (query.Revision < Compacted)
                 return new ScanReply(request.Id, ReadStatus.Compacted, [], default, Revision: Compacted);
             revision = query.Revision;
-            if (request.Cursor.IsEmpty || !HasBug(InjectedBugs.PagesMoveOn))
-                point = _keys.History.LastOf(revision) + query.Changes;
+            point = _keys.History.LastOf(revision) + query.Changes;
         }
 
         var maxItems = Math.Clamp(request.MaxItems, 1, MaxItemsOfPage);

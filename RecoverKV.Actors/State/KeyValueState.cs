@@ -125,7 +125,7 @@ public sealed partial class KeyValueState
     public void Expect(Uid uid, WriteRequest request)
     {
         _expected.Add(uid, request);
-        if (request.Command is ChangeAccess && !HasBug(InjectedBugs.RevocationNotAwaited)) ExpectedAccessChange = uid;
+        if (request.Command is ChangeAccess) ExpectedAccessChange = uid;
     }
 
     /// <summary>R5: clears all expected requests.</summary>
@@ -160,12 +160,9 @@ public sealed partial class KeyValueState
             return answer;
         var before = answer.Revision - (kept.Changed ? 1 : 0);
         if (before < Compacted) return answer;
-        if (new AccessRules(_access, request.Principal).Check(request) is not null
-            && !HasBug(InjectedBugs.RetryNotChecked))
-            return answer;
+        if (new AccessRules(_access, request.Principal).Check(request) is not null) return answer;
         var run = new TransactionRun(
-            _keys, _leases, new Uid(answer.Uid), before + 1,
-            HasBug(InjectedBugs.RetryReadsAnew) ? _keys.History.Last : _keys.History.LastOf(before), true, maxBytes);
+            _keys, _leases, new Uid(answer.Uid), before + 1, _keys.History.LastOf(before), true, maxBytes);
         foreach (var _ in run.Steps(transaction, Compacted))
         {
             // A retry only reads, and the number of keys that it may look at is limited.

@@ -92,8 +92,7 @@ internal sealed class StateMachine : IStateMachine
     public long SpaceFor(WriteRequest request) => _state.RoomFor(request);
 
     /// <inheritdoc/>
-    public StateCapture Capture() =>
-        _state.Capture(_state.HasBug(InjectedBugs.CaptureMovesOn), _state.HasBug(InjectedBugs.SessionOrderLost));
+    public StateCapture Capture() => _state.Capture();
 
     /// <inheritdoc/>
     public void AbandonCapture() => _state.AbandonCapture();
@@ -117,16 +116,15 @@ internal sealed class StateMachine : IStateMachine
     {
         var (request, access, compacted) = (log.RequestAt(uid), Access, _state.Compacted);
         var firstChange = _state.LastAppliedChange + 1;
-        var forget = answers is null && _state.HasBug(InjectedBugs.SessionsNotReplicated);
         if (!IsPaused) _wasBegunUnanswered = answers is null;
-        if (_state.ApplyStep(uid, request, forget, answers is null ? 0 : _answerBytes, ref budget) is not { } answer)
+        if (_state.ApplyStep(uid, request, answers is null ? 0 : _answerBytes, ref budget) is not { } answer)
         {
             Watches.PartlyApplied(firstChange);
             return false;
         }
 
         Watches.Applied(firstChange);
-        if (Access != access && !_state.HasBug(InjectedBugs.WatchOutlivesPermission)) Watches.EndForbidden();
+        if (Access != access) Watches.EndForbidden();
         if (Access != access || (access.IsEnabled && _state.Compacted != compacted && request.Principal is not null))
             log.Administered(request);
         // If this node began to lead during a pause, the client gets what a retry would get.

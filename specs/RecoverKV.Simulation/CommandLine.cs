@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Simulation;
@@ -24,6 +24,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private readonly Option<string?> _bug = new("--bug")
     {
         Description = "Inject this bug: " + string.Join(", ", Enum.GetNames<InjectedBugs>()[1..]),
+    };
+
+    private readonly Option<string?> _inject = new("--inject")
+    {
+        Description = "Write all bugs into this copy of the source tree, for specs/injected-bugs.sh.",
     };
 
     private readonly Option<string?> _faults = new("--faults")
@@ -57,7 +62,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         var root = new RootCommand("Deterministic simulation of a RecoverKV cluster.")
         {
-            _seeds, _trace, _mutations, _bug, _faults, _build, _picture, _failures, _threads,
+            _seeds, _trace, _mutations, _inject, _bug, _faults, _build, _picture, _failures, _threads,
         };
         root.SetAction(Do);
         var parsed = root.Parse(arguments);
@@ -81,25 +86,29 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private int Do(ParseResult options)
     {
-        Option[] modes = [_seeds, _trace, _mutations];
+        Option[] modes = [_seeds, _trace, _mutations, _inject];
         var mode = modes.Where(m => IsGiven(options, m)).ToList() is [var one]
             ? one
-            : throw new WrongException("expected exactly one of --seeds FROM..TO, --trace SEED and --mutations");
+            : throw new WrongException("expected exactly one of --seeds, --trace, --mutations and --inject");
         Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads]
             : mode == _trace ? [_bug, _faults, _build, _picture]
-            : [_bug, _threads];
+            : mode == _mutations ? [_bug, _threads]
+            : [];
         Option[] others = [_bug, _faults, _build, _picture, _failures, _threads];
         if (others.Except(fitting).FirstOrDefault(o => IsGiven(options, o)) is { } unfit)
             throw new WrongException($"{unfit.Name} cannot be combined with {mode.Name}");
 
-        if (mode == _mutations)
+        if (mode == _inject)
         {
-            var only = Names<InjectedBugs>(options, _bug);
-            return MutationReport.Run(Threads(options), output, only) ? 0 : 1;
+            BugSource.Inject(options.GetValue(_inject)!);
+            return 0;
         }
 
-        var mistakes = Names<InjectedBugs>(options, _bug) ?? InjectedBugs.None;
-        var runner = new SeedRunner(mistakes, Names<Faults>(options, _faults));
+        var bug = Names<InjectedBugs>(options, _bug);
+        if ((mode == _mutations || bug > InjectedBugs.None) && !BugSwitch.Exists)
+            throw new WrongException(BugSwitch.Missing);
+        if (mode == _mutations) return MutationReport.Run(Threads(options), output, bug) ? 0 : 1;
+        var runner = new SeedRunner(bug ?? InjectedBugs.None, Names<Faults>(options, _faults));
         return mode == _trace ? Trace(options, runner) : Seeds(options, runner);
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 
 namespace RecoverKV.Simulation;
 
@@ -8,7 +8,7 @@ namespace RecoverKV.Simulation;
 /// </summary>
 internal static class MutationReport
 {
-    private const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
+    private const string Command = "specs/injected-bugs.sh --mutations";
 
     /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
     public static bool Run(int threads, TextWriter output, InjectedBugs? only = null)

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 
 namespace RecoverKV.Simulation;
 
@@ -23,11 +23,6 @@ internal static class MutationSearch
 
     // Ends the search if no scenario is likely any more.
     private const int LastSeed = 100_000;
-
-    /// <summary>The bugs that only cost time within the bounds of the properties. Specs in simulated time find
-    /// them.</summary>
-    public static IReadOnlyList<InjectedBugs> OfTiming { get; } =
-        [InjectedBugs.HoldUpIgnored, InjectedBugs.TurnsIgnored, InjectedBugs.OwnPauseIsSilence];
 
     /// <summary>The bugs that a search finds within about 25 runs. Each rarer one has a script in the specs.</summary>
     public static IReadOnlyList<InjectedBugs> Common { get; } =

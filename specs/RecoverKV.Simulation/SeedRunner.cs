@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation;
@@ -23,9 +23,12 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
     private readonly Lock _lock = new();
 
     public static SeedResult RunOne(
-        Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null)
+        Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null) =>
+        BugSwitch.With(mutations, () => Simulate(scenario, trace));
+
+    private static SeedResult Simulate(Scenario scenario, TextWriter? trace)
     {
-        var cluster = new SimulatedCluster(scenario, mutations, trace);
+        var cluster = new SimulatedCluster(scenario, trace);
         var statistics = cluster.Statistics;
         ViolationException? violation = null;
         try
@@ -34,7 +37,7 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
             if (scenario.Drill is not null)
             {
                 var hash = cluster.Trace.Hash;
-                cluster = new SimulatedCluster(DrillRun.After(scenario), mutations, trace);
+                cluster = new SimulatedCluster(DrillRun.After(scenario), trace);
                 cluster.Trace.Mix(hash);
                 trace?.WriteLine(cluster.Scenario);
                 new DrillRun(cluster).Run();
@@ -113,8 +116,10 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         foreach (var line in result.LastEvents) output.WriteLine("  " + line);
         output.WriteLine($"seed {result.Seed}: {result.Violation!.Message}");
         if (result.Violation.InnerException is { } inner) output.WriteLine(inner.ToString());
-        output.WriteLine("again: dotnet run --project specs/RecoverKV.Simulation -c Release -- --trace "
-            + $"{result.Seed} --build {BuildId.Value}"
+        var command = mutations == InjectedBugs.None
+            ? "dotnet run --project specs/RecoverKV.Simulation -c Release --"
+            : "specs/injected-bugs.sh";
+        output.WriteLine($"again: {command} --trace {result.Seed} --build {BuildId.Value}"
             + (mutations == InjectedBugs.None ? "" : $" --bug \"{mutations}\"")
             + (faults is null ? "" : $" --faults \"{faults}\""));
         output.WriteLine();

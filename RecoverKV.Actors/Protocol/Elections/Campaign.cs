@@ -96,8 +96,7 @@ internal sealed class Campaign(
     public bool HasSucceeded =>
         _view is { } view && log.View.Epoch == Epoch
         && view.Members.Where(view.IsInSync).All(_accepted.Contains)
-        && (View.IsMajority(view.IsJoint ? view.Roster!.Previous : Base!.Members, _accepted.Contains)
-            || (view.IsJoint && context.HasBug(InjectedBugs.OneMajorityOnly)));
+        && View.IsMajority(view.IsJoint ? view.Roster!.Previous : Base!.Members, _accepted.Contains);
 
     /// <summary>The nodes that have responded in the current phase.</summary>
     public IEnumerable<NodeId> Responsive =>
@@ -121,7 +120,7 @@ internal sealed class Campaign(
         // The longest step is a request, a fetch and a sync that waits for another one. A sync may never end, so its
         // part has a bound, which doubles with each failure.
         var most = delay.Proven + _options.CampaignTimeout * (2 << Math.Min(failures.Timeouts, 16));
-        if (!context.HasBug(InjectedBugs.CampaignTimeFixed)) limit += 3 * Times.Min(delay.WithSync, most);
+        limit += 3 * Times.Min(delay.WithSync, most);
         if (context.IsLate && (_view?.InSync ?? []).All(context.IsAlive)) limit += context.Grace;
         if (context.Now - _progressAt > limit && !delay.WasPaused) (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
@@ -196,11 +195,11 @@ internal sealed class Campaign(
         }
 
         FindLostData(newest);
-        var voters = _promises.Keys.Where(member => CanVote(member) && context.Votes(newest, member)).ToArray();
+        var voters = _promises.Keys.Where(member => CanVote(member) && newest.HasMember(member)).ToArray();
         var wasActive = leadership.WasActive(newest, Purpose);
         bool HasQuorumWithout(params MemberId[] absent) =>
-            IsMajority(voters.Except(absent).Count(), newest.Majority)
-            && (wasActive || context.HasPreviousMajority(newest, voter => CanVote(voter) && !absent.Contains(voter)));
+            voters.Except(absent).Count() >= newest.Majority
+            && (wasActive || newest.HasPreviousMajority(voter => CanVote(voter) && !absent.Contains(voter)));
         if (!HasQuorumWithout()) return;
         if (!newest.HasMember(context.Self)) (Failure, IsOfNonMember) = ($"it is not a member of {newest}", true);
         var donors = voters.Where(newest.IsInSync).ToArray();
@@ -247,7 +246,6 @@ internal sealed class Campaign(
     private void FindLostData(View newest)
     {
         _lostData.Clear();
-        if (context.HasBug(InjectedBugs.AmnesiaTrusted)) return;
         var committed = Committed;
         foreach (var (member, promise) in _promises)
             if (newest.IsInSync(member) && promise.Contiguous < committed) _lostData.Add(member);
@@ -287,8 +285,7 @@ internal sealed class Campaign(
 
     // Without a roster the view is not joint. The old incarnation must then have stopped before the promises were made,
     // or it may have helped to elect another sequencer since.
-    private bool MayAdmit(MemberId incarnation) =>
-        _roster is not null || leadership.HasLed(incarnation) || context.HasBug(InjectedBugs.LateIncarnationAdmitted);
+    private bool MayAdmit(MemberId incarnation) => _roster is not null || leadership.HasLed(incarnation);
 
     private void BeginSynchronizing(Synchronize synchronize)
     {
@@ -296,7 +293,7 @@ internal sealed class Campaign(
         var promised = _members.Where(CanVote).ToArray();
         var wanted = promised
             .Where(member => member == context.Self || Purpose.Wanted?.Contains(member.Node) != false).ToArray();
-        _targets = IsMajority(wanted.Length, Majority) ? wanted : promised;
+        _targets = wanted.Length >= Majority ? wanted : promised;
         SendRequests();
     }
 
@@ -307,12 +304,12 @@ internal sealed class Campaign(
         var targets = Array.FindAll(_targets, member => !disconnections.IsGone(member.Node));
         if (targets.Length < Majority) targets = _targets;
         var ready = targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
-        if (!IsMajority(ready.Length, Majority) || !ready.Contains(context.Self)) return;
+        if (ready.Length < Majority || !ready.Contains(context.Self)) return;
         // R15: a learner becomes a member only together with being in-sync.
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
         if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, context.ResendInterval)) return;
-        (AwaitedLease, _progressAt) = (_leases.Last(from, _members), context.Now);
+        (AwaitedLease, _progressAt) = (_leases.Last(from), context.Now);
         if (AwaitedLease is not null) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));
         _view = new View
@@ -325,7 +322,7 @@ internal sealed class Campaign(
             History = history,
             TrimmedAt = history[0].FirstUid > from.History.FirstOrDefault().FirstUid ? from.Epoch : from.TrimmedAt,
             Cluster = from.Cluster != Guid.Empty ? from.Cluster : _options.NewCluster,
-            Lease = _options.Lease + (context.HasBug(InjectedBugs.LeaseTimeStretched) ? context.Slack : default),
+            Lease = _options.Lease,
             NotesLeases = true,
             FrameSize = Math.Max(from.FrameSize, _options.FrameSize),
             Roster = _roster,
@@ -338,13 +335,8 @@ internal sealed class Campaign(
     private Uid TrimPoint(View previous)
     {
         if (leadership.LastView is not { } led || led.Epoch != previous.Epoch) return Uid.Zero;
-        return context.HasBug(InjectedBugs.HistoryTrimmedTooFar)
-            ? log.Applicable
-            : Uid.Min(log.Applicable, _members.Min(member => led.Progress.GetValueOrDefault(member)));
+        return Uid.Min(log.Applicable, _members.Min(member => led.Progress.GetValueOrDefault(member)));
     }
 
     private bool HasPromised(NodeId node) => _promises.Keys.Any(member => member.Node == node);
-
-    private bool IsMajority(int count, int majority) =>
-        count >= majority || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && count > 0 && ContinuesTenure);
 }

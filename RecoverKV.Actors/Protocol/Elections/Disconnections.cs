@@ -27,7 +27,7 @@ internal sealed class Disconnections(ProtocolContext context, ReplicaLog log)
             Tick();
         }
 
-        if (context.Now < _ignoredUntil && !context.HasBug(InjectedBugs.ResetsTrusted)) return false;
+        if (context.Now < _ignoredUntil) return false;
         _gone[node] = (context.Now, log.View.Epoch);
         return true;
     }

@@ -53,8 +53,7 @@ internal sealed class Election(
         || (lease.IsEchoLate && context.Now - timer.LastHeartbeat < log.LeaseTime / 4));
 
     private bool MayAwaitStart => _options.Liveness is not null && log.HasView && lease.HeardView is null
-        && context.IsStarting && !rest.HasBeenNeeded
-        && !context.HasBug(InjectedBugs.StartNotAwaited);
+        && context.IsStarting && !rest.HasBeenNeeded;
 
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
@@ -66,9 +65,7 @@ internal sealed class Election(
         _shown.Epoch > log.View.Epoch ? [.. context.Nodes.Union(_shown.Roster!.Named)] : context.Nodes;
 
     // The members that are in-sync in the newest view may not have accepted it, so any member is a candidate.
-    private bool IsCandidate => context.HasBug(InjectedBugs.InSyncCandidatesOnly)
-        ? log.IsInSync
-        : Newest.HasMember(context.Self) || log.View.HasMember(context.Self);
+    private bool IsCandidate => Newest.HasMember(context.Self) || log.View.HasMember(context.Self);
 
     /// <summary>Time has passed.</summary>
     public void Tick()
@@ -109,7 +106,7 @@ internal sealed class Election(
         var isNews = node == log.Promised.Candidate
             || (timer.HasLostSequencer && log.IsViewCurrent && _canvass is null);
         var isQuick = log.View.NotesLeases && !_options.HasLongLeases;
-        if (!isNews || !isQuick || context.HasBug(InjectedBugs.DisconnectionIgnored)) return;
+        if (!isNews || !isQuick) return;
         _canvass = null;
         if (!timer.HasLostSequencer)
             context.Log(LogEvents.SequencerDisconnected, $"{context.Self} is disconnected from its sequencer, {node}");
@@ -124,7 +121,7 @@ internal sealed class Election(
     public void OnRival(NodeId node, Epoch epoch)
     {
         if (_campaign is not { Base: null } campaign || epoch != campaign.Epoch || campaign.Responsive.Contains(node)
-            || node == context.Self.Node || context.HasBug(InjectedBugs.RivalIgnored))
+            || node == context.Self.Node)
             return;
         var places = campaign.ContinuesTenure ? Nodes.Length : Nodes.Length - 1 - timer.Rank;
         var lead = 2 * places + (string.CompareOrdinal(context.Self.Node.Name, node.Name) < 0 ? 1 : 0);
@@ -280,9 +277,8 @@ internal sealed class Election(
         if (!view.HasMember(context.Self)) return false;
         // R15: writes are not held up for a change that its own members cannot carry.
         if (!View.IsMajority(purpose.Change?.Members ?? [], voters.Contains)) return false;
-        if (!leadership.WasActive(view, purpose) && !context.HasPreviousMajority(view, voters.Contains)) return false;
-        return voters.Count(voter => context.Votes(view, voter)) >= view.Majority
-            || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && leadership.HasSequencer);
+        if (!leadership.WasActive(view, purpose) && !view.HasPreviousMajority(voters.Contains)) return false;
+        return voters.Count(view.HasMember) >= view.Majority;
     }
 
     // R18: a member whose node is alive is about to start too, and would need a second election.

@@ -19,17 +19,16 @@ internal sealed class LeaseWait(ProtocolContext context, ReplicaLog log, Epoch h
     {
         if (promise.View.NotesLeases) _settled.Add(promise.View.Epoch);
         foreach (var (holder, left) in promise.Leases ?? []) _leases.Add((holder, context.Now + left));
-        if (promise.Leases is null && handover > Epoch.Zero && !context.HasBug(InjectedBugs.UnlistedLeasesIgnored))
+        if (promise.Leases is null && handover > Epoch.Zero)
             _leases.Add((NodeId.None, context.Now + log.LeaseTimeOf(promise.View)));
     }
 
     /// <summary>The lease that ends last; null if none runs.</summary>
-    public (NodeId Holder, TimeSpan End)? Last(View newest, MemberId[] nextMembers)
+    public (NodeId Holder, TimeSpan End)? Last(View newest)
     {
-        var holders = newest.Members.Where(newest.IsInSync).Except(_promised)
-            .Where(member => nextMembers.Contains(member) || !context.HasBug(InjectedBugs.RemovedLeaseIgnored));
+        var holders = newest.Members.Where(newest.IsInSync).Except(_promised);
         var running = _leases.FindAll(lease => lease.End > context.Now && (!_settled.Contains(newest.Epoch)
             || holders.Any(member => lease.Holder == member.Node || lease.Holder == NodeId.None)));
-        return running.Count == 0 || context.HasBug(InjectedBugs.NoWaitForLease) ? null : running.MaxBy(l => l.End);
+        return running.Count == 0 ? null : running.MaxBy(l => l.End);
     }
 }

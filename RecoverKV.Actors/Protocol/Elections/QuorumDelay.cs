@@ -58,8 +58,7 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
         _tickedAt = isResting ? null : context.Now;
         var roundTrip = RoundTrip;
         context.FetchTimeout = context.Options.FetchTimeout + 2 * roundTrip;
-        if (!context.HasBug(InjectedBugs.PatienceFixed))
-            context.Slack = Times.Max(TimeSpan.Zero, RoundTripsOfPatience * roundTrip - log.LeaseTime);
+        context.Slack = Times.Max(TimeSpan.Zero, RoundTripsOfPatience * roundTrip - log.LeaseTime);
     }
 
     /// <summary>Pings the nodes, at most once in an interval.</summary>

@@ -26,7 +26,7 @@ internal sealed class Synchronization(ProtocolContext context, Journal journal, 
     public void ReportProgress()
     {
         if (Goal is not { } goal || log.View.Epoch >= goal.Epoch) return;
-        if (journal.Durable >= _event || context.HasBug(InjectedBugs.OrphanAcknowledged))
+        if (journal.Durable >= _event)
             context.Send(log.Promised.Candidate, new Synchronized(goal.Epoch, log.Acknowledgeable));
     }
 }

@@ -80,7 +80,7 @@ internal sealed class Voter(
     {
         if (log.Promised != new Promised(message.Epoch, from.Node)) return;
         // Once the view is accepted, a late duplicate must not touch the log.
-        if (log.IsViewCurrent && !context.HasBug(InjectedBugs.LateSynchronization)) return;
+        if (log.IsViewCurrent) return;
         if (log.Contradicts(message.Base))
         {
             // It drops nothing for another history. The others continue without it.
@@ -97,8 +97,7 @@ internal sealed class Voter(
             applier.LearnCommitted(message.Base.CommittedBefore);
         }
 
-        if (context.HasBug(InjectedBugs.OrphanAcknowledged)) synchronization.ReportProgress();
-        else journal.WhenDurable(synchronization.ReportProgress);
+        journal.WhenDurable(synchronization.ReportProgress);
         gaps.Continue();
     }
 
@@ -145,8 +144,7 @@ internal sealed class Voter(
     private bool MayPromise(Guid cluster, Epoch epoch) =>
         epoch > log.Promised.Epoch && (log.HasView || log.Cluster == Guid.Empty || cluster == log.Cluster);
 
-    private bool HasSequencer() => log.HasView
-        && (leadership.IsLeading || (timer.HearsSequencer && !context.HasBug(InjectedBugs.HeardSequencerDeposed)));
+    private bool HasSequencer() => log.HasView && (leadership.IsLeading || timer.HearsSequencer);
 
     // Whether the candidate is the sequencer, or its chosen successor.
     private bool IsAuthorized(MemberId candidate, Epoch handover) => handover == log.View.Epoch
@@ -161,7 +159,7 @@ internal sealed class Voter(
         if (candidate == context.Self || IsAuthorized(candidate, request.Handover)) return false;
         return request.AwaitsLeases
             ? HasSequencer() && log.IsViewCurrent && !_canvassers.Contains(candidate.Node)
-            : (HasSequencer() || notes.Running.Length > 0) && !context.HasBug(InjectedBugs.PromiseUnderLease);
+            : HasSequencer() || notes.Running.Length > 0;
     }
 
     // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.

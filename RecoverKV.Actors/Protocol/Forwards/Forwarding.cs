@@ -60,9 +60,7 @@ internal sealed class Forwarding
         foreach (var write in _outbox.Open)
         {
             write.Writer.PausedUntil = Times.Never;
-            if (write.Stage != WriteStage.InFlight) continue;
-            if (_context.HasBug(InjectedBugs.ForwardedTwice) && write.Call is not null) _outbox.Release(write);
-            _outbox.Enqueue(write);
+            if (write.Stage == WriteStage.InFlight) _outbox.Enqueue(write);
         }
 
         _outbox.Send();
@@ -164,7 +162,7 @@ internal sealed class Forwarding
                 if (IsLastCopy(write, $"its retry was refused: {answer.Text}")) End(write, answer);
                 break;
             case var _ when write.Call.Promise == WritePromise.AppliedHere && answer.Uid > _machine.Applied.Value
-                && !_hasLeft && !_context.HasBug(InjectedBugs.ForwardedNotAwaited):
+                && !_hasLeft:
                 _outbox.Release(write);
                 _unapplied.Enqueue((write, answer), answer.Uid);
                 break;

@@ -35,8 +35,8 @@ internal sealed class WriteOutbox(ProtocolContext context, ReplicaLog log, Seque
 
     public void Add(IFrontWrite call)
     {
-        var owner = context.HasBug(InjectedBugs.ForwardedAsOther) ? Principal.Anonymous : call.Principal;
-        if (!_writers.TryGetValue(owner, out var writer)) _writers[owner] = writer = new Writer(call.Principal);
+        var owner = call.Principal;
+        if (!_writers.TryGetValue(owner, out var writer)) _writers[owner] = writer = new Writer(owner);
         var kind = call.Promise == WritePromise.InOrder ? Ordered
             : call.Bytes > _options.BatchBytes / 16 ? Large
             : Small;

@@ -28,8 +28,7 @@ internal sealed class Checkpoints(
 
     /// <summary>Whether a checkpoint may take effect once it is written. Its promise and view must be in the journal
     /// first; otherwise a journal without them would look as if it had lost its tail (R11).</summary>
-    public bool MayFinish(Checkpoint checkpoint) =>
-        journal.Durable >= checkpoint.Base.Fact || context.HasBug(InjectedBugs.CheckpointBeforeJournal);
+    public bool MayFinish(Checkpoint checkpoint) => journal.Durable >= checkpoint.Base.Fact;
 
     /// <summary>The checkpoint is on disk.</summary>
     public void Saved(Checkpoint checkpoint)
@@ -47,7 +46,6 @@ internal sealed class Checkpoints(
     public void TruncateJournal()
     {
         log.Entries.Compact(_saved.Compacted);
-        var before = context.HasBug(InjectedBugs.CompactedTooFar) ? _saved.Fact : _saved.FirstFact;
-        if (_saved.Compacted > Uid.Zero) context.Emit(new Effect.Forget(before, _saved.Compacted));
+        if (_saved.Compacted > Uid.Zero) context.Emit(new Effect.Forget(_saved.FirstFact, _saved.Compacted));
     }
 }

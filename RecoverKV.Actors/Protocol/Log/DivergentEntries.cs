@@ -2,10 +2,9 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R7: finds orphans, the uncommitted entries that are not part of the log that a view or a donor defines. Not
 /// thread-safe.</summary>
-/// <param name="context">The replica's context.</param>
 /// <param name="entries">The replica's entries.</param>
 /// <param name="verified">The initial value of <see cref="Verified"/>.</param>
-internal sealed class DivergentEntries(ProtocolContext context, EntryLog entries, Uid verified)
+internal sealed class DivergentEntries(EntryLog entries, Uid verified)
 {
     /// <summary>The entries up to this uid were checked against a view, or fetched afterwards. They are committed, so
     /// they stay correct when epoch histories no longer cover them.</summary>
@@ -21,7 +20,6 @@ internal sealed class DivergentEntries(ProtocolContext context, EntryLog entries
     /// <param name="committed">Entries up to this uid are known to be committed, and are not examined.</param>
     public UidRange[] Find(View view, Uid last, Epoch accepted, Uid committed)
     {
-        if (context.HasBug(InjectedBugs.OrphansKept)) return [];
         var orphans = new UidSet();
         foreach (var held in entries.Held.Within(new UidRange(committed.Next, entries.Held.Highest)))
         {
@@ -37,5 +35,5 @@ internal sealed class DivergentEntries(ProtocolContext context, EntryLog entries
     private bool IsPartOf(View view, Uid uid, Epoch accepted) =>
         view.EpochAt(uid) is var epoch && epoch > Epoch.Zero
             ? epoch == entries[uid].Epoch
-            : uid <= Verified || accepted >= view.TrimmedAt || context.HasBug(InjectedBugs.HistoryTrimmedTooFar);
+            : uid <= Verified || accepted >= view.TrimmedAt;
 }

@@ -54,7 +54,7 @@ internal sealed class Journal(ProtocolContext context, long last)
     /// changed by then.</summary>
     public void WhenDurable(Action then)
     {
-        if (Durable == Last || context.HasBug(InjectedBugs.AcknowledgeBeforeDurable)) then();
+        if (Durable == Last) then();
         else _waiting.Enqueue((Last, then));
     }
 

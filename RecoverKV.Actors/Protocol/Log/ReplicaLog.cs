@@ -25,15 +25,12 @@ internal sealed class ReplicaLog
     // R5: the state machine expects the entries up to here.
     private Uid _expectedTo;
 
-    // For an injected bug: the contiguous uid before the last drop, and the event of that drop.
-    private (Uid Contiguous, long Event) _beforeDrop;
-
     /// <summary>The state as of a checkpoint; the journal is replayed on top of it.</summary>
     public ReplicaLog(ProtocolContext context, Journal journal, IStateMachine machine, LogBase from)
     {
         (_context, _journal, _machine, Base) = (context, journal, machine, from);
         Entries = new EntryLog(from, context.Options.PieceBytes) { IsReplaying = true };
-        _divergent = new DivergentEntries(context, Entries, from.RightTo);
+        _divergent = new DivergentEntries(Entries, from.RightTo);
         Promised = from.Promised;
         Follow(from.View);
         (Committed, _committedInView) = (Uid.Max(from.Committed, from.Applied), from.ToldByView);
@@ -67,11 +64,7 @@ internal sealed class ReplicaLog
 
     /// <summary>The uid that this replica acknowledges. Dropped entries do not count, even before the drop is on
     /// disk.</summary>
-    public Uid Acknowledgeable =>
-        _context.HasBug(InjectedBugs.AcknowledgeBeforeDurable) ? Entries.Held.Contiguous
-        : _context.HasBug(InjectedBugs.OrphanAcknowledged) && _journal.Durable < _beforeDrop.Event
-            ? _beforeDrop.Contiguous
-            : Contiguous;
+    public Uid Acknowledgeable => Contiguous;
 
     /// <summary>Whether committed entries are missing.</summary>
     public bool HasGap => Entries.Held.Contiguous < Committed;
@@ -104,20 +97,16 @@ internal sealed class ReplicaLog
     private Uid Kept => Uid.Max(Applicable, Uid.Min(Committed, Entries.Held.Contiguous));
 
     /// <summary>R5: all members use the view's lease time, so the setting can be changed node by node.</summary>
-    public TimeSpan LeaseTimeOf(View view) =>
-        view.Lease > TimeSpan.Zero && !_context.HasBug(InjectedBugs.LeaseOfEachNode)
-            ? view.Lease
-            : _context.Options.Lease;
+    public TimeSpan LeaseTimeOf(View view) => view.Lease > TimeSpan.Zero ? view.Lease : _context.Options.Lease;
 
     /// <summary>R11: whether a view cannot belong to the same history as the accepted one.</summary>
-    public bool Contradicts(View view) =>
-        !_context.HasBug(InjectedBugs.AmnesiaTrusted) && View.IsContradictedBy(view, _committedInView);
+    public bool Contradicts(View view) => View.IsContradictedBy(view, _committedInView);
 
     /// <summary>R1: promises an epoch.</summary>
     public void Promise(Epoch epoch, NodeId candidate)
     {
         Promised = new Promised(epoch, candidate);
-        if (!_context.HasBug(InjectedBugs.VotesForgotten)) _journal.Write(Promised);
+        _journal.Write(Promised);
     }
 
     /// <summary>R2, R7: accepts a view, and drops the entries that are not part of its log.</summary>
@@ -193,8 +182,7 @@ internal sealed class ReplicaLog
     /// <summary>R10: what a peer's checkpoint at this uid starts from here. Entries above it are kept.</summary>
     public LogBase TransferBase(Uid at)
     {
-        var end = _journal.Last + 1;
-        var replayFrom = _context.HasBug(InjectedBugs.TransferWithoutTail) ? end : Entries.FirstFactAbove(at, end);
+        var replayFrom = Entries.FirstFactAbove(at, _journal.Last + 1);
         return new LogBase(
             at, _journal.Last, replayFrom, at, [], Promised, View, Uid.Max(Committed, at),
             Uid.Max(_divergent.Verified, at), at, _committedInView);
@@ -214,7 +202,7 @@ internal sealed class ReplicaLog
                 break;
             case ViewAccepted accepted:
                 if (isCovered) DropCovered(accepted.Dropped);
-                else Evolve(_context.HasBug(InjectedBugs.OldViewReplayed) ? WithOldMembers(accepted) : accepted);
+                else Evolve(accepted);
                 break;
             case OrphansDropped orphans:
                 if (isCovered) DropCovered(orphans.Dropped);
@@ -245,10 +233,6 @@ internal sealed class ReplicaLog
         for (var uid = batch.First; uid <= batch.Last && uid <= Base.Applied; uid = uid.Next) Entries.Applied(uid);
     }
 
-    private ViewAccepted WithOldMembers(ViewAccepted accepted) => HasView && accepted.View.Roster is not null
-        ? accepted with { View = accepted.View with { Members = View.Members, Roster = View.Roster } }
-        : accepted;
-
     private void Follow(View view)
     {
         View = view;
@@ -270,7 +254,6 @@ internal sealed class ReplicaLog
     private void Drop(UidRange[] orphans)
     {
         if (orphans.Length == 0) return;
-        _beforeDrop = (Contiguous, _journal.Last + 1);
         foreach (var range in AboveBase(orphans))
         {
             if (range.First <= Applicable)

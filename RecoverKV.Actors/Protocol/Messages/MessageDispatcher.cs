@@ -18,8 +18,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             return;
         if (!_log.HasGap) parts.Isolation.Reached();
         parts.Rest.OnMessage(message);
-        if (PromiseIn(message) > _log.View.Epoch && !context.HasBug(InjectedBugs.HigherEpochIgnored))
-            parts.Lease.Doubt();
+        if (PromiseIn(message) > _log.View.Epoch) parts.Lease.Doubt();
         if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
         else Dispatch(header.From, header.Cluster, message);
     }
@@ -41,9 +40,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.Resigned: parts.Election.SequencerEnded(); return;
         }
 
-        if (!_leadership.Leads(message.Epoch)
-            && !(context.HasBug(InjectedBugs.OwnSequencerNotFenced) && message is SequencerOutput.Replicate))
-            return;
+        if (!_leadership.Leads(message.Epoch)) return;
         switch (message)
         {
             case SequencerOutput.Replicate replicate:
@@ -111,7 +108,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;
         }
 
-        if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))
+        if (message.Epoch < _log.Promised.Epoch)
         {
             if (message is InstallView outdated) parts.Election.OnOutdatedView(outdated.View);
             if (message is RequestPromise or Synchronize or InstallView or Append or Heartbeat)
@@ -176,6 +173,6 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
         }
 
         if (message.Epoch > view.Epoch) context.Send(from.Node, new ViewWanted(message.Epoch));
-        return context.HasBug(InjectedBugs.NoEpochGate) && message.Epoch <= view.Epoch && !_leadership.IsLeading;
+        return false;
     }
 }

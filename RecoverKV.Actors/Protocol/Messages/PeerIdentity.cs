@@ -128,8 +128,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         var mayBeUnknown = HasRoster(header) || (UsesRoster && header.Cluster != Guid.Empty);
         if (!mayBeUnknown && !context.Nodes.Contains(header.From.Node))
             return $"{header.From} is not {(UsesRoster ? "a node of this cluster" : "in recoverkv.members")}";
-        if (header.Cluster != log.Cluster && !BelongsToCluster(header, message)
-            && !context.HasBug(InjectedBugs.AnyClusterTrusted))
+        if (header.Cluster != log.Cluster && !BelongsToCluster(header, message))
         {
             return $"{header.From} belongs to {Describe(header.Cluster)}, but {_self} belongs to "
                 + $"{Describe(log.Cluster)}, so they ignore each other; check the data directories and addresses of "

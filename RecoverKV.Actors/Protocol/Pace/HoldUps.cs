@@ -37,7 +37,7 @@ internal sealed class HoldUps(ProtocolContext context)
     }
 
     /// <summary>Whether different followers keep falling silent for a moment.</summary>
-    public bool AreInTurn => _turns.Count >= TurnsOfBadLinks && !context.HasBug(InjectedBugs.TurnsIgnored);
+    public bool AreInTurn => _turns.Count >= TurnsOfBadLinks;
 
     /// <summary>Whether two different ones have done so lately.</summary>
     public bool HasTurned => _turns.Count > 0;
@@ -50,7 +50,7 @@ internal sealed class HoldUps(ProtocolContext context)
     /// it is silent, or beyond both the silence limit and the tolerated delay if only its disk is.</summary>
     public bool IsHoldingUp(LedView view, FollowerProgress member)
     {
-        if (_options.DropAfter == TimeSpan.Zero || context.HasBug(InjectedBugs.HoldUpIgnored)) return false;
+        if (_options.DropAfter == TimeSpan.Zero) return false;
         // Writes would have to wait for a long read lease anyway.
         var isQuick = member.UsesShortLease && !_options.HasLongLeases;
         if (isQuick && member.IsDisconnected && member.Contiguous < view.Batches.Last) return true;

@@ -29,8 +29,7 @@ internal sealed class PaceMonitor(ProtocolContext context)
     public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
 
     /// <summary>Whether a node is known to delay writes noticeably beyond a majority.</summary>
-    public bool IsSlow(NodeId node) =>
-        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept);
+    public bool IsSlow(NodeId node) => DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options);
 
     /// <summary>Whether a node is known to add next to nothing to the delay of a majority. That takes all windows,
     /// because in a few of them a recurring pause looks like a single one.</summary>
@@ -92,6 +91,6 @@ internal sealed class PaceMonitor(ProtocolContext context)
 
     /// <summary>Whether the survey shows that writes would be noticeably faster if this member led.</summary>
     public bool WouldLeadFaster(FollowerProgress member, FollowerProgress own) =>
-        member.LeadCost > TimeSpan.Zero && !context.HasBug(InjectedBugs.SlowSequencerKept)
+        member.LeadCost > TimeSpan.Zero
         && DelayMeter.Exceeds(own.LeadCost - (_queueing.Delay ?? _queueing.Latest), member.LeadCost, _options);
 }

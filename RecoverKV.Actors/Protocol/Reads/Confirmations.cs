@@ -27,8 +27,7 @@ internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
 
     public void OnReply(MemberId from, ConfirmReply reply)
     {
-        if ((reply.Run == context.Options.Run || context.HasBug(InjectedBugs.EarlierRunConfirms))
-            && (reply.Epoch <= log.View.Epoch || context.HasBug(InjectedBugs.HigherPromiseConfirms)) && Votes(from))
+        if (reply.Run == context.Options.Run && reply.Epoch <= log.View.Epoch && log.View.HasMember(from))
             Count(from, reply.Number);
     }
 
@@ -36,8 +35,7 @@ internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
     /// the earlier requests, which nodes of 0.4.0 do not answer. Only the order of the readings matters.</summary>
     public void OnEcho(TimeSpan reading)
     {
-        while (_open.TryPeek(out var open) && (open.SentAt < reading || context.HasBug(InjectedBugs.AnyEchoConfirms)))
-            Confirmed = _open.Dequeue().Number;
+        while (_open.TryPeek(out var open) && open.SentAt < reading) Confirmed = _open.Dequeue().Number;
     }
 
     private void Count(MemberId from, long number)
@@ -50,10 +48,7 @@ internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
     {
         var count = 0;
         foreach (var (member, number) in _replies.Values)
-            if (number >= request && Votes(member)) count++;
+            if (number >= request && log.View.HasMember(member)) count++;
         return count >= log.View.Majority;
     }
-
-    private bool Votes(MemberId replica) =>
-        log.View.HasMember(replica) || context.HasBug(InjectedBugs.AnyIncarnationConfirms);
 }

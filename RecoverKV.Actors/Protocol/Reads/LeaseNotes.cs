@@ -26,12 +26,11 @@ internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
 
     public void OnConfirm(MemberId from, Confirm request)
     {
-        var epoch = context.HasBug(InjectedBugs.LeaseGrantedAfterPromise) ? log.View.Epoch : log.Promised.Epoch;
+        var epoch = log.Promised.Epoch;
         var reply = new ConfirmReply(epoch, request.Run, request.Number);
         if (request.Lease > TimeSpan.Zero && request.Epoch == epoch && log.View.Epoch == epoch && MayGrant(from))
         {
-            var longest = context.HasBug(InjectedBugs.LeaseExceedsView) ? request.Lease : log.LeaseTime;
-            reply = reply with { Clock = request.Clock, Lease = Times.Min(request.Lease, longest) };
+            reply = reply with { Clock = request.Clock, Lease = Times.Min(request.Lease, log.LeaseTime) };
             Note(from.Node, context.Now + reply.Lease);
         }
 

@@ -87,7 +87,7 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     public void OnReply(ReadIndexReply reply)
     {
         if (reply.Run != context.Options.Run || reply.Number <= _reply.Request || reply.Number > _sent) return;
-        _reply = (reply.Number, context.HasBug(InjectedBugs.ReadIndexNotAwaited) ? Uid.Zero : reply.Index, reply.Epoch);
+        _reply = (reply.Number, reply.Index, reply.Epoch);
     }
 
     /// <summary>Takes a member's reply.</summary>
@@ -116,8 +116,7 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     // The request that covers what has arrived so far.
     private long NextRequest()
     {
-        var bug = log.IsInSync ? InjectedBugs.EarlierConfirmationUsed : InjectedBugs.EarlierReadIndexUsed;
-        _needed = context.HasBug(bug) && _sent > _reply.Request ? _sent : _sent + 1;
+        _needed = _sent + 1;
         Send();
         return _needed;
     }

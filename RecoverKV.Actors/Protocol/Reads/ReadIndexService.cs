@@ -11,7 +11,7 @@ internal sealed class ReadIndexService(ProtocolContext context, ReplicaLog log, 
     {
         if (!log.View.Lists(from.Node)) return;
         if (!lease.IsAlive) _waiting[from.Node] = (from, request);
-        else if (index.TryUseLease() || context.HasBug(InjectedBugs.ReadIndexNotConfirmed)) Reply(from, request);
+        else if (index.TryUseLease()) Reply(from, request);
         else index.WhenConfirmed(isConfirmed => { if (isConfirmed) Reply(from, request); });
     }
 

@@ -62,7 +62,7 @@ internal sealed class ReadLease(
     public bool IsKept => context.Options.ShortLease == TimeSpan.Zero && !rest.MayRest;
 
     private TimeSpan Wanted =>
-        (context.Options.ReadsByMajority && !context.HasBug(InjectedBugs.ReadModeIgnored)) || !log.View.NotesLeases
+        context.Options.ReadsByMajority || !log.View.NotesLeases
             ? TimeSpan.Zero
             : context.Options.ShortLease == TimeSpan.Zero ? log.LeaseTime
             : Times.Max(context.Options.ShortLease, new TimeSpan(RoundTripsPerLease * _roundTrips.Shorter.Ticks));
@@ -83,13 +83,10 @@ internal sealed class ReadLease(
             && service is { IsLeaving: false, IsHalted: false, DataLoss: null };
 
     /// <summary>Whether this replica may answer linearizable reads by itself at this time.</summary>
-    public bool IsValidAt(TimeSpan now) => IsFit
-        && (now < _until || context.HasBug(InjectedBugs.NoLeaseCheck)
-            || (context.HasBug(InjectedBugs.RestCountsAsLease) && rest.CoversSilenceAt(now)));
+    public bool IsValidAt(TimeSpan now) => IsFit && now < _until;
 
     /// <summary>Whether it is in-sync, and its view has had a majority as recently as the delays allow.</summary>
-    public bool IsAliveAt(TimeSpan now) => IsFit && (now < _echoedUntil + context.Slack
-        || rest.CoversSilenceAt(now) || context.HasBug(InjectedBugs.NoLeaseCheck));
+    public bool IsAliveAt(TimeSpan now) => IsFit && (now < _echoedUntil + context.Slack || rest.CoversSilenceAt(now));
 
     /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
     /// nothing above the heartbeat's committed uid was committed.</summary>
@@ -145,17 +142,16 @@ internal sealed class ReadLease(
 
     private void TakeGrant(NodeId member, TimeSpan from, TimeSpan time)
     {
-        if (time == TimeSpan.Zero || (from <= _doubtedAt && !context.HasBug(InjectedBugs.DoubtedLeaseRevived))) return;
-        var end = (context.HasBug(InjectedBugs.LeaseFromArrival) ? context.Now : from) + time * UsablePart;
+        if (time == TimeSpan.Zero || from <= _doubtedAt) return;
+        var end = from + time * UsablePart;
         _grants[member] = Times.Max(end, _grants.GetValueOrDefault(member, end));
-        var needed = context.HasBug(InjectedBugs.MinorityGrantsLease) ? 1 : log.View.Majority;
+        var needed = log.View.Majority;
         if (_grants.Count < needed) return;
         var until = _grants.Values.OrderDescending().ElementAt(needed - 1);
         // A member that is rolled back to 0.5.0 promises the sequencer's node at any time, and lists no lease.
-        if (!context.HasBug(InjectedBugs.LeaseWithoutSequencer))
-            until = Times.Min(until, _grants.GetValueOrDefault(log.View.Sequencer, Times.Never));
+        until = Times.Min(until, _grants.GetValueOrDefault(log.View.Sequencer, Times.Never));
         if (until <= _until) return;
-        _until = context.HasBug(InjectedBugs.LeaseNeverEnds) ? until + log.LeaseTime : until;
+        _until = until;
         var roundTrip = Times.Min(context.Now - from, log.LeaseTime);
         if (member != context.Self.Node) _roundTrips = (roundTrip, Times.Min(roundTrip, _roundTrips.Last));
     }

@@ -90,8 +90,7 @@ internal sealed class ReadService(
         }
 
         var waitFor = index.PointFor(Uid.Max(_queries.WaitsFor(read), log.UnexpectedTo));
-        if (waitFor.IsReached(machine.Applied) || context.HasBug(InjectedBugs.PendingReadsServed))
-            return AnswerOf(caller, read, age: 0);
+        if (waitFor.IsReached(machine.Applied)) return AnswerOf(caller, read, age: 0);
         return waiting.TryAdd(caller, read, waitFor) ? null : new ReadAnswer(read.Id, ReadStatus.Busy, []);
     }
 

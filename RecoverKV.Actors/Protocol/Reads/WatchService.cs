@@ -27,8 +27,7 @@ internal sealed class WatchService(
         var waitFor = request.From > 0 ? log.ExpectedAccessChange : log.Contiguous;
         if (machine.Queries.Check(request) is { } invalid) Refuse(caller, request, WatchStatus.Invalid, invalid);
         else if (!lease.Serves) Refuse(caller, request, WatchStatus.NotAlive);
-        else if (index.PointFor(waitFor) is var point
-            && (point.IsReached(machine.Applied) || context.HasBug(InjectedBugs.WatchWithoutWait)))
+        else if (index.PointFor(waitFor) is var point && point.IsReached(machine.Applied))
             _watches.Begin(caller, request);
         else if (blocked.TryAdd(caller, request, point) is { } copy) _waiting[(caller, request.Id)] = copy;
         else Refuse(caller, request, WatchStatus.Busy);
@@ -72,7 +71,7 @@ internal sealed class WatchService(
         _wasResting = isResting;
         if (_watches.Count == 0) return;
         // Watches outlast an ordinary election, which takes a little longer than an echo lasts.
-        if (context.Now - _aliveAt > log.Patience / 2 && !context.HasBug(InjectedBugs.WatchesLeftBehind))
+        if (context.Now - _aliveAt > log.Patience / 2)
         {
             EndAll();
             return;
@@ -86,9 +85,8 @@ internal sealed class WatchService(
 
     // False if the watch was cancelled or replaced while it waited.
     private bool StopWaiting(ICaller caller, WatchRequest request) =>
-        (_waiting.TryGetValue((caller, request.Id), out var latest) && ReferenceEquals(latest, request)
-            && _waiting.Remove((caller, request.Id)))
-        || context.HasBug(InjectedBugs.EndedWatchBegins);
+        _waiting.TryGetValue((caller, request.Id), out var latest) && ReferenceEquals(latest, request)
+        && _waiting.Remove((caller, request.Id));
 
     private void Refuse(ICaller caller, WatchRequest request, WatchStatus status, string? text = null) =>
         context.Emit(new Effect.AnswerWatch(caller, new WatchAnswer(request.Id, status, [], 0, text)));

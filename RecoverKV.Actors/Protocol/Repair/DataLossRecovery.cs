@@ -27,7 +27,7 @@ internal sealed class DataLossRecovery(
     {
         if (lastEvent < log.Base.Fact)
             loss ??= $"the journal ends at event {lastEvent}, but the checkpoint covers events up to {log.Base.Fact}";
-        if (!context.HasBug(InjectedBugs.LossIgnored)) service.DataLoss = loss;
+        service.DataLoss = loss;
     }
 
     /// <summary>Withdraws from the protocol.</summary>
@@ -49,7 +49,7 @@ internal sealed class DataLossRecovery(
     /// <summary>An in-sync member has everything on disk that its view commits. It withdraws if it does not.</summary>
     public void CheckCommitted(Uid committed)
     {
-        if (log.IsInSync && committed > log.Contiguous && !context.HasBug(InjectedBugs.AmnesiaTrusted))
+        if (log.IsInSync && committed > log.Contiguous)
             Withdraw($"the disk has uids only up to {log.Contiguous}, but uid {committed} is committed");
     }
 

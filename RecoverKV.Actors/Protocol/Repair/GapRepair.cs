@@ -9,8 +9,6 @@ internal sealed class GapRepair(
     /// <summary>How many entries peers have sent since the start.</summary>
     public long FetchedUids { get; private set; }
 
-    private bool FetchesTooMuch => context.HasBug(InjectedBugs.HealBeyondCommitted);
-
     /// <summary>Asks the next peer for some of the missing entries, if any are missing and a fetch is due.</summary>
     public void Continue()
     {
@@ -18,7 +16,7 @@ internal sealed class GapRepair(
         fetches.Expire(context.Now);
         if (synchronization.Goal is { } election) transfer.YieldTo(election.Donor);
         if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;
-        if (!log.HasGap && synchronization.Goal is null && !FetchesTooMuch) return;
+        if (!log.HasGap && synchronization.Goal is null) return;
         if (Goal() is not { } goal) return;
         var peers = goal.Peers.Where(node => node != context.Self.Node).ToArray();
         if (peers.Length == 0 || transfer.IsNeeded(peers, goal.Target)) return;
@@ -52,8 +50,7 @@ internal sealed class GapRepair(
             foreach (var batch in message.Batches)
             {
                 isUseful |= log.Append(
-                    batch,
-                    uid => uid >= asked.First && uid <= last && (goal.View.Holds(uid, batch.Epoch) || FetchesTooMuch));
+                    batch, uid => uid >= asked.First && uid <= last && goal.View.Holds(uid, batch.Epoch));
             }
 
             isUseless |= !isUseful && !log.Entries.Held.Contains(asked.First);
@@ -85,8 +82,6 @@ internal sealed class GapRepair(
     {
         if (synchronization.Goal is { } goal) return (goal.Target, goal.Base, [goal.Donor]);
         if (!log.IsViewCurrent || !log.HasView || log.IsRemoved) return null;
-        return FetchesTooMuch
-            ? (Uid.Max(log.Committed, log.Entries.Held.Highest + 3), log.View, context.Nodes)
-            : (log.Committed, log.View, isolation.Peers);
+        return (log.Committed, log.View, isolation.Peers);
     }
 }

@@ -107,10 +107,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     }
 
     /// <summary>A node has reported that it needs nothing any more.</summary>
-    public void Release(NodeId node)
-    {
-        if (!context.HasBug(InjectedBugs.EndedTransferHeld)) _all.Remove(node);
-    }
+    public void Release(NodeId node) => _all.Remove(node);
 
     /// <summary>A node's process has probably ended. Only routine checkpoints wait for its restart.</summary>
     public void Disconnected(NodeId node)
@@ -140,9 +137,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
 
     private void SlowWritersFor(Receiver peer)
     {
-        if (context.Now - peer.ProgressAt >= SlowFor * context.FetchTimeout
-            && !context.HasBug(InjectedBugs.StalledReceiverSlows))
-            return;
+        if (context.Now - peer.ProgressAt >= SlowFor * context.FetchTimeout) return;
         var bytes = Math.Max(
             WritersShare * RecentBytes(peer) / AverageOver, (double)(Sizes.Limit - Sizes.Journal) / RestLastsFor);
         var rate = Math.Max(MinWriteRate, (long)(bytes / context.Options.FetchTimeout.TotalSeconds));

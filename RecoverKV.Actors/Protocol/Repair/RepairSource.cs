@@ -40,9 +40,7 @@ internal sealed class RepairSource(
             return;
         }
 
-        var limit = message.Epoch == log.Promised.Epoch || context.HasBug(InjectedBugs.HealBeyondCommitted)
-            ? log.Contiguous
-            : log.Applicable;
+        var limit = message.Epoch == log.Promised.Epoch ? log.Contiguous : log.Applicable;
         var range = message.Range with { Last = Uid.Min(message.Range.Last, limit) };
         if (range.Count > 0 && range.First < entries.MemoryFrom
             && entries.FactsFrom(range.First, range.Last, _options.FetchBytes) is { } facts)

@@ -86,7 +86,7 @@ internal sealed class StateTransfer(
     public void OnStatePage(NodeId from, StatePage message)
     {
         if (_transfer is not { IsGivenUp: false, Id: not 0 } transfer || from != transfer.Donor) return;
-        if (message.Id != transfer.Id && !(message.Id < 0 && context.HasBug(InjectedBugs.PartsInAnyOrder)))
+        if (message.Id != transfer.Id)
         {
             if (message.Id < 0 && transfer.Early.Count < 2 * context.Options.FetchesInFlight)
                 transfer.Early[message.Id] = message;

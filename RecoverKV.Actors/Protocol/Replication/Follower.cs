@@ -85,8 +85,7 @@ internal sealed class Follower(
     {
         (HasBeenLed, LastHeartbeat) = (true, (message.Epoch, message.Round));
         timer.HeartbeatAcknowledged();
-        if ((message.Binds || !log.View.NotesLeases) && !context.HasBug(InjectedBugs.LongLeaseNotAwaited))
-            notes.AssumeGrants(context.Now);
+        if (message.Binds || !log.View.NotesLeases) notes.AssumeGrants(context.Now);
         lease.TakeEcho(message);
         integrity.Request(message);
         if (message.WantsSurvey) survey.Continue();

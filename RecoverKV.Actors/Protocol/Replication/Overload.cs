@@ -32,7 +32,7 @@ internal sealed class Overload(ProtocolContext context, ReplicaLog log, Election
 
         var hasMajority = alive >= log.View.Majority;
         (HasLostMajority, _hadMajority) = (_hadMajority && !hasMajority, _hadMajority || hasMajority);
-        if ((isBusy && timely >= log.View.Majority) || context.HasBug(InjectedBugs.LatenessIgnored)) worst = default;
+        if (isBusy && timely >= log.View.Majority) worst = default;
         context.Grace = Times.Min(Waits * worst, MaxGrace * context.Options.Lease);
         var isConnected = hasMajority && (timer.HasLostSequencer || context.IsAlive(log.View.Sequencer));
         context.ViewGrace = isConnected ? context.Grace : TimeSpan.Zero;

@@ -24,7 +24,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     public bool IsResting { get; private set; }
 
     /// <summary>Whether most members' nodes have fallen silent.</summary>
-    public bool IsCutOff => _overload.HasLostMajority && !context.HasBug(InjectedBugs.RestsWhenCutOff);
+    public bool IsCutOff => _overload.HasLostMajority;
 
     /// <summary>When the next heartbeat of the rest is overdue.</summary>
     public TimeSpan OverdueAt => _until - WakeTime;
@@ -45,8 +45,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     private TimeSpan WakeTime => log.LeaseTime / 2;
 
     /// <summary>Whether the sequencer counts as alive without heartbeats: the view rests, or is waking.</summary>
-    public bool CoversSilenceAt(TimeSpan now) => _epoch == log.Promised.Epoch
-        && (now < _until + context.ViewGrace || (IsResting && context.HasBug(InjectedBugs.RestNeverEnds)));
+    public bool CoversSilenceAt(TimeSpan now) => _epoch == log.Promised.Epoch && now < _until + context.ViewGrace;
 
     public void OnHeartbeat(Heartbeat heartbeat)
     {
@@ -99,8 +98,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
         var now = context.Now;
         _overload.Update(isBusy: IsCalled && _calledAt - _calledSince > BusyAfter * context.Options.Lease);
         _waitingSince = isWaiting ? _waitingSince ?? now : null;
-        if (now - _waitingSince >= context.ResendInterval && !context.HasBug(InjectedBugs.KeepAliveNeverWakes))
-            Called();
+        if (now - _waitingSince >= context.ResendInterval) Called();
         if (!IsResting || (now < OverdueAt && !IsCutOff)) return;
         var excused = Times.Min(context.AliveFor(log.View.Sequencer), _heartbeatDueAt + context.HungAfter - now);
         // A node's time shrinks again when a lateness ends.
@@ -116,7 +114,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     // The replicas hold an election unless the sequencer responds.
     private void Wake(NodeId[] nodes)
     {
-        if (!IsResting || context.HasBug(InjectedBugs.RestNeverEnds)) return;
+        if (!IsResting) return;
         (IsResting, _until) = (false, context.Now + WakeTime);
         _overload.Update(isBusy: false);
         timer.Reset(sooner: log.LeaseTime - WakeTime);

@@ -136,7 +136,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         // The members of the next view are not known yet, or the log has yet to say where key history begins.
         if (request.NeedsNewBuild && (conditions.View is null || conditions.Status.LacksHistory))
             return (WriteStatus.Busy, null);
-        if (space > 0 && !context.HasBug(InjectedBugs.QuotaIgnored)
+        if (space > 0
             && conditions.Status.Space.Refusal(space, queue.ReservedSpace, conditions.Shortages) is { } noSpace
             && !AccessRules.ChangesCatalogue(caller.Share.Principal, request))
             return noSpace;

@@ -82,8 +82,7 @@ internal sealed class BatchPipeline(
     // A replica outside the in-sync set fetches what it is not sent. One that needs a state transfer gets nothing, so
     // that its link is free for that.
     private bool TryOffer(FollowerProgress follower, Batch batch, long bytes) => !follower.HasLeft
-        && (context.HasBug(InjectedBugs.SlowLinkFlooded)
-            || (follower.Contiguous >= Truncated && follower.Window.TryAdd(follower, Round, batch.First, bytes)));
+        && follower.Contiguous >= Truncated && follower.Window.TryAdd(follower, Round, batch.First, bytes);
 
     /// <summary>R10: adjusts the brake, and sends what it has held back long enough.</summary>
     public void Pace(TimeSpan silenceLimit)

@@ -22,7 +22,7 @@ internal sealed class EmbeddedSequencer(ProtocolContext context)
     /// <summary>Passes a message from the replica to the sequencer.</summary>
     public void Receive(SequencerInput input)
     {
-        if (input is SequencerInput.Lead { IsFirst: true }) _sequencer = new Sequencer(context.Options, context.Bugs);
+        if (input is SequencerInput.Lead { IsFirst: true }) _sequencer = new Sequencer(context.Options);
         if (_sequencer is null) return;
         _sequencer.Receive(context.Now, input);
         Collect(_sequencer);

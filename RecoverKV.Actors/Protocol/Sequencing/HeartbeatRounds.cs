@@ -50,7 +50,7 @@ internal sealed class HeartbeatRounds(ProtocolContext context, View view, Follow
     public void Acknowledged(FollowerProgress follower, HeartbeatAck ack)
     {
         if (follower != followers.Own) follower.AddReading(context.Now, Round, ack.Run, ack.Clock);
-        if (!context.Votes(view, follower.Member) || ack.Round > Round) return;
+        if (!view.HasMember(follower.Member) || ack.Round > Round) return;
         _acknowledged[follower.Member] = Math.Max(ack.Round, _acknowledged.GetValueOrDefault(follower.Member));
         while (HasQuorum(CompletedRound + 1)) (QuorumAt, CompletedRound) = (context.Now, CompletedRound + 1);
         var gap = (leaseTime + context.Slack) / 2;

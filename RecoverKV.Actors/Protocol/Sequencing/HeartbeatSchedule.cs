@@ -28,7 +28,7 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
         var elapsed = context.Now - _countedTo;
         _countedTo = context.Now;
         var excused = IsResting ? elapsed : elapsed - Times.Max(2 * _options.HeartbeatInterval, _options.Window / 4);
-        if (excused <= TimeSpan.Zero || context.HasBug(InjectedBugs.OwnPauseIsSilence)) return elapsed;
+        if (excused <= TimeSpan.Zero) return elapsed;
         view.Rounds.Excuse(excused);
         foreach (var follower in view.Followers.All) follower.Excuse(context.Now, excused);
         return elapsed;

@@ -196,6 +196,5 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         && follower.Contiguous >= replica.Truncated
         && follower is { HasLeft: false, IsCutOff: false };
 
-    private bool IsMajority(LedView view, int count) =>
-        count >= view.View.Majority || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && count > 0);
+    private static bool IsMajority(LedView view, int count) => count >= view.View.Majority;
 }

@@ -37,9 +37,9 @@ internal sealed class Sequencer
     private ReplicaStatus _replica;
 
     /// <summary>A sequencer whose first input will be <see cref="SequencerInput.Lead"/>.</summary>
-    public Sequencer(ProtocolOptions options, InjectedBugs bugs = InjectedBugs.None)
+    public Sequencer(ProtocolOptions options)
     {
-        _context = new ProtocolContext(options) { Bugs = bugs };
+        _context = new ProtocolContext(options);
         _queue = new WriteQueue(_context);
         _admission = new Admission(_context, _queue);
         _pace = new PaceMonitor(_context);
@@ -248,7 +248,7 @@ internal sealed class Sequencer
     private void OnHeartbeatAck(LedView view, MemberId from, HeartbeatAck ack)
     {
         var follower = view.Acknowledged(from, ack.Contiguous, ack.Highest);
-        if (follower.IsInSync && ack.Contiguous < follower.Contiguous && !_context.HasBug(InjectedBugs.AmnesiaTrusted))
+        if (follower.IsInSync && ack.Contiguous < follower.Contiguous)
         {
             // R11: it acknowledges less than before. A late message looks the same, so it is asked to check its disk.
             _context.Send(from.Node, new TailLost(view.Epoch, from, follower.Contiguous));

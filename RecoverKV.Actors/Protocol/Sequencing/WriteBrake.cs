@@ -25,7 +25,6 @@ internal sealed class WriteBrake(ProtocolContext context)
     public void Adjust(FollowerSet followers, TimeSpan silenceLimit)
     {
         _rate = 0;
-        if (context.HasBug(InjectedBugs.WritersNotSlowed)) return;
         foreach (var follower in followers.All)
         {
             if (follower.WriteRate > 0 && context.Now - follower.HeardAt <= silenceLimit)

@@ -45,7 +45,7 @@ internal sealed class LeaseService(
         if (IsCounting && machine.Leases.Check(held.Principal, request) is null)
             machine.Leases.TryRenew(context.Now, request);
         // A holder acts on a keep-alive for a whole time to live, so that never rests on the read lease.
-        var isRead = request.Question != LeaseQuestion.KeepAlive || context.HasBug(InjectedBugs.KeepAliveUnderLease);
+        var isRead = request.Question != LeaseQuestion.KeepAlive;
         if (!MayAnswer || (isRead && index.TryUseLease())) AwaitWrites(held, MayAnswer);
         else if (TryHold(held)) index.WhenConfirmed(isConfirmed => AwaitWrites(Release(held), isConfirmed));
     }
@@ -84,7 +84,7 @@ internal sealed class LeaseService(
     // slow writes delay their keep-alives, so a keep-alive only waits for the grant or the end of its own leases.
     private Uid? LastRelevantWrite(LeaseRequest request)
     {
-        var last = context.HasBug(InjectedBugs.LeaseAnswerBeforeCommit) ? log.Applicable : log.Contiguous;
+        var last = log.Contiguous;
         if (last <= machine.Applied) return null;
         // The lease of a key with a TTL has a negative id, and ends with any write of that key.
         if (request.Question != LeaseQuestion.KeepAlive || request.Leases.Any(id => id < 0)) return last;

@@ -41,7 +41,7 @@ internal sealed class Upkeep(
         foreach (var (node, version) in status.Versions) _versions[node] = version;
         if (!isFirst) return;
         AbandonClockEntry();
-        if (leadership.FollowsOwnView || context.HasBug(InjectedBugs.LeaseTimesKept))
+        if (leadership.FollowsOwnView)
         {
             machine.Leases.Continue();
             return;

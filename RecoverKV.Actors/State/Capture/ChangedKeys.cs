@@ -26,7 +26,6 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     private List<byte[]> _deleted = [];
     private StatePart? _part;
     private ReadOnlyMemory<byte> _next;
-    private bool _movesOn;
 
     /// <summary>Whether the next capture must contain all keys, because the set of changes is unknown.</summary>
     public bool IsAll { get; private set; }
@@ -35,7 +34,7 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     public void Putting(int slot)
     {
         _changed.Add(slot);
-        if (_movesOn || !IsDue(slot) || _copies.Has(slot)) return;
+        if (!IsDue(slot) || _copies.Has(slot)) return;
         if (_copies.Bytes < Math.Max(CopiesBytes, keys.Bytes / CopiesShare)) _copies.Add(slot, keys.Record(slot));
         else Emit(slot);
     }
@@ -59,10 +58,8 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     }
 
     /// <summary>Begins a capture. An unfinished one must first be discarded with <see cref="Abandon"/>.</summary>
-    /// <param name="movesOn">An injected bug: keys are emitted with their latest values.</param>
-    public void Begin(bool movesOn = false)
+    public void Begin()
     {
-        _movesOn = movesOn;
         (_changed, _captured) = (_captured, _changed);
         _changed.Fill(false);
         if (IsAll) _captured.Fill(true);

@@ -13,7 +13,6 @@ internal sealed class StateCapture
     private const int PartSessions = 64;
     private readonly ChangedKeys _keys;
     private readonly ChangedSessions _sessions;
-    private readonly bool _losesOrder;
 
     private readonly IEnumerator<(long Id, LeaseRecord? Record)> _leases;
     private readonly Queue<HistoryRow> _history;
@@ -22,10 +21,9 @@ internal sealed class StateCapture
 
     internal StateCapture(
         Uid uid, StateTotals totals, bool isAll, IEnumerable<HistoryRow> history,
-        IEnumerable<(long, LeaseRecord?)> leases, ChangedKeys keys, ChangedSessions sessions, StatePart? access,
-        bool losesOrder) =>
-        (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _access, _losesOrder) =
-        (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, access, losesOrder);
+        IEnumerable<(long, LeaseRecord?)> leases, ChangedKeys keys, ChangedSessions sessions, StatePart? access) =>
+        (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _access) =
+        (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, access);
 
     /// <summary>The log position of the snapshot.</summary>
     public Uid Uid { get; }
@@ -46,9 +44,6 @@ internal sealed class StateCapture
             ?? NextAccess() ?? NextHistory(bytes);
         if (part is null) return null;
         part.HistoryFrom = Totals.FirstChange;
-        if (_losesOrder)
-            for (var i = 0; i < part.Sessions.Count; i++)
-                part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };
         return part;
     }
 

@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -111,7 +110,6 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
         void Compact(long first)
         {
             _proposed = (now + RetryAfter, first);
-            if (state.HasBug(InjectedBugs.CompactedOutOfOrder)) state.Compact(first);
             proposals.Add(requests.Of(new Compact(first)));
         }
     }

@@ -77,9 +77,7 @@ internal sealed class LeaseClockWriter(LeaseTable leases, LeaseTimes times)
 
     /// <summary>The entry to propose, or null if none is due. Every entry of earlier views must be applied, and the
     /// previous entry must be <see cref="Committed"/> or <see cref="Lost"/>.</summary>
-    /// <param name="now">The local clock.</param>
-    /// <param name="ignoresAges">Whether a takeover leaves every lease its full time; only for specs.</param>
-    public AdvanceLeaseClock? Next(TimeSpan now, bool ignoresAges)
+    public AdvanceLeaseClock? Next(TimeSpan now)
     {
         if (leases.Count == 0) return null;
         var time = times.Counted(now);
@@ -88,7 +86,7 @@ internal sealed class LeaseClockWriter(LeaseTable leases, LeaseTimes times)
         {
             // A clock that starts now has nothing to catch up with.
             if (leases.Clock.Reading == 0) elapsed = 0;
-            if (!ignoresAges) times.DeductAges(elapsed);
+            times.DeductAges(elapsed);
             _recorded = time;
         }
         else if (_queued.Count == 0 && elapsed < IntervalAt(time))

@@ -63,22 +63,18 @@ internal sealed class LeaseExpiry
     public WriteRequest? Expired(TimeSpan now)
     {
         var due = _times.Due(now, MaxExpiredAtOnce);
-        if (_state.HasBug(InjectedBugs.EndingKeptAlive))
-            foreach (var (id, _) in due) _state.Leases.Find(id)!.IsEnding = false;
         return due.Count == 0 ? null : _requests.Of(new EndLeases(due));
     }
 
     /// <summary>The next entry of the lease clock; null if none is due. No other one may be in flight, and all requests
     /// of earlier views must be applied.</summary>
-    public WriteRequest? NextClockEntry(TimeSpan now) =>
-        _clock.Next(now, _state.HasBug(InjectedBugs.LeaseAgesIgnored)) is { } entry ? _requests.Of(entry) : null;
+    public WriteRequest? NextClockEntry(TimeSpan now) => _clock.Next(now) is { } entry ? _requests.Of(entry) : null;
 
     /// <inheritdoc cref="LeaseClockWriter.DueIn"/>
     public TimeSpan? ClockEntryDueIn(TimeSpan now, TimeSpan grace) => _clock.DueIn(now, grace);
 
     /// <inheritdoc cref="LeaseTimes.Sleep"/>
-    public TimeSpan Sleep(TimeSpan now, TimeSpan time) =>
-        _state.HasBug(InjectedBugs.RestNotCounted) ? now + time : _times.Sleep(now, time);
+    public TimeSpan Sleep(TimeSpan now, TimeSpan time) => _times.Sleep(now, time);
 
     /// <summary>The entry of the lease clock that was in flight is committed.</summary>
     public void ClockEntryCommitted() => _clock.Committed();
@@ -90,7 +86,7 @@ internal sealed class LeaseExpiry
     /// the log wrong, so the first one of each lease in a tenure must be logged first.</summary>
     public bool TryRenew(TimeSpan now, LeaseRequest request)
     {
-        if (request.Question != LeaseQuestion.KeepAlive || _state.HasBug(InjectedBugs.RenewalNotLogged)) return true;
+        if (request.Question != LeaseQuestion.KeepAlive) return true;
         var isLogged = true;
         foreach (var id in request.Leases)
             if (_times.KeepAlive(now, id)) isLogged &= _clock.TryRenew(_state.Leases.Find(id)!);

@@ -54,10 +54,8 @@ internal sealed class CommandRun
             case Transaction transaction:
                 return Run(uid, transaction, maxBytes);
             case EndLeases ended:
-                return ended.Leases.SelectMany(due => Leases.Find(due.Lease) is { } lease
-                    && (lease.Record.Granted == due.Granted || _state.HasBug(InjectedBugs.EndOfAnotherLease))
-                        ? End(lease)
-                        : []);
+                return ended.Leases.SelectMany(due =>
+                    Leases.Find(due.Lease) is { } lease && lease.Record.Granted == due.Granted ? End(lease) : []);
             case RevokeLease revoke:
                 if (Leases.Find(revoke.Lease) is { } revoked
                     && (revoke.Granted == 0 || revoke.Granted == revoked.Record.Granted))
@@ -95,10 +93,9 @@ internal sealed class CommandRun
     // unbounded step, so short runs are sorted and then merged.
     private IEnumerable<int> End(Lease lease)
     {
-        var slots = _state.HasBug(InjectedBugs.KeysOutliveLease) ? null : lease.Slots;
         var order = Comparer<int>.Create((a, b) => Keys.Keys.Key(a).Span.SequenceCompareTo(Keys.Keys.Key(b).Span));
         var runs = new PriorityQueue<ArraySegment<int>, int>(order);
-        foreach (var run in (slots ?? []).Chunk(SortedAtOnce))
+        foreach (var run in (lease.Slots ?? []).Chunk(SortedAtOnce))
         {
             Array.Sort(run, order);
             runs.Enqueue(run, run[0]);

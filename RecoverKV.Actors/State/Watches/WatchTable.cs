@@ -129,7 +129,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
             && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
         if (from > state.Revision && !hasMissed) _present.Add(watch);
-        else MarkLate(watch, History.LastOf(state.HasBug(InjectedBugs.WatchBeginsLate) ? from : from - 1) + 1);
+        else MarkLate(watch, History.LastOf(from - 1) + 1);
     }
 
     /// <summary>Ends a watch, if it exists.</summary>
@@ -352,7 +352,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     public void SendProgress(ICaller caller)
     {
         if (!_watches.TryGetValue(caller, out var own)) return;
-        if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))
+        if (!own.Values.Any(w => w.IsLate))
             notify(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
         else
             foreach (var watch in own.Values.Where(w => !w.IsLate))
@@ -382,8 +382,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         foreach (var watch in _found)
         {
             if (change.Revision < watch.From || !watch.Wants(after is not null)) continue;
-            var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
-            if (watch.IsLate && (watch.Next > number || !takes)) continue;
+            if (watch.IsLate && (watch.Next > number || !watch.IsReading)) continue;
             if (watch.IsLate && watches >= Sharers && watch.Changes.Count == 0) continue;
             watch.Changes.Add(watch.WantsPrevious ? watchChange : plain);
             _toNotify.Add(watch);
@@ -411,9 +410,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             bytes += WatchesCodec.SizeOf(changes[i]);
             all += WatchesCodec.SizeOf(changes[i]);
             if (i == begin || bytes <= maxBytes) continue;
-            var isTorn = state.HasBug(InjectedBugs.TornRevision);
             notify(watch.Caller, new WatchAnswer(
-                watch.Id, WatchStatus.Done, changes[begin..i], changes[i].Item.ModRevision - (isTorn ? 0 : 1)));
+                watch.Id, WatchStatus.Done, changes[begin..i], changes[i].Item.ModRevision - 1));
             (begin, bytes) = (i, WatchesCodec.SizeOf(changes[i]));
         }
 

@@ -23,11 +23,9 @@ internal sealed class CoreKit
     private readonly List<Fact> _journal = [];
     private long _onDisk;
 
-    private CoreKit(
-        ProtocolOptions options, Fact[] journal, InjectedBugs mutations, string? lost, int silent,
-        Action<ReplicaCore>? before)
+    private CoreKit(ProtocolOptions options, Fact[] journal, string? lost, int silent, Action<ReplicaCore>? before)
     {
-        Core = new ReplicaCore(options) { InjectedBugs = mutations };
+        Core = new ReplicaCore(options);
         before?.Invoke(Core);
         foreach (var fact in journal)
         {
@@ -55,8 +53,7 @@ internal sealed class CoreKit
     }
 
     /// <summary>The same replica after a crash, as another run with a new clock.</summary>
-    public CoreKit Crash() =>
-        new(Core.Options with { Run = Core.Options.Run + 1 }, OnDisk, InjectedBugs.None, null, 0, null);
+    public CoreKit Crash() => new(Core.Options with { Run = Core.Options.Run + 1 }, OnDisk, null, 0, null);
 
     /// <summary>The same replica after a restart from a checkpoint.</summary>
     public CoreKit StartAgain() => new(this);
@@ -67,14 +64,12 @@ internal sealed class CoreKit
     /// <param name="journal">The facts on its disk.</param>
     /// <param name="options">Changes the options.</param>
     /// <param name="incarnation">Which disk it is.</param>
-    /// <param name="mutations">Known mistakes to put back.</param>
     /// <param name="lost">What the host knows to be lost.</param>
     /// <param name="silent">For how many milliseconds no earlier run has said anything.</param>
     /// <param name="before">What the host does before the start.</param>
     public static CoreKit Start(
         int node, int of, Fact[] journal, Func<ProtocolOptions, ProtocolOptions>? options = null, int incarnation = 0,
-        InjectedBugs mutations = InjectedBugs.None, string? lost = null, int silent = 0,
-        Action<ReplicaCore>? before = null)
+        string? lost = null, int silent = 0, Action<ReplicaCore>? before = null)
     {
         var made = new ProtocolOptions
         {
@@ -85,7 +80,7 @@ internal sealed class CoreKit
             // Elections at exact instants; jitter has a spec of its own.
             ElectionJitter = TimeSpan.Zero,
         };
-        return new CoreKit(options is null ? made : options(made), journal, mutations, lost, silent, before);
+        return new CoreKit(options is null ? made : options(made), journal, lost, silent, before);
     }
 
     /// <summary>The number of the run of every core that is started here.</summary>

@@ -1,4 +1,6 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
+using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
@@ -6,15 +8,16 @@ namespace RecoverKV.Specs.Protocol;
 /// <summary>R5, R8: short read leases, and members that hold up a commit. The time is simulated.</summary>
 public sealed class FollowerFailureSpec
 {
-    [Theory]
-    [InlineData(nameof(InjectedBugs.None), 90, 150)]
-    [InlineData(nameof(InjectedBugs.HoldUpIgnored), 900, 1100)]
-    public void A_lost_follower_costs_writes_a_tenth_of_a_second(string bug, int least, int most)
+    [Fact]
+    [ScriptOf(InjectedBugs.HoldUpIgnored)]
+    public void A_lost_follower_costs_writes_a_tenth_of_a_second()
     {
-        var cluster = LinkedCores.Writing(Enum.Parse<InjectedBugs>(bug));
+        var cluster = LinkedCores.Writing();
         Assert.True(cluster.Finds(3, "k"));
         cluster.CutOff.Add(3);
-        Assert.InRange(cluster.Put("l"), least, most);
+        var wait = cluster.Put("l");
+        Script.Forbid("a wait until the silence limit", wait is >= 900 and <= 1100);
+        Assert.InRange(wait, 90, 150);
         Assert.False(cluster[3].Core.HasReadLease(cluster[3].Now));
         Assert.True(cluster.Finds(2, "l"));
     }
@@ -189,17 +192,16 @@ public sealed class FollowerFailureSpec
         cluster.Until(() => cluster.InSync == others, within);
     }
 
-    [Theory]
-    [InlineData(nameof(InjectedBugs.None), true)]
-    [InlineData(nameof(InjectedBugs.TurnsIgnored), false)]
-    public void A_sequencer_whose_followers_fall_silent_in_turn_hands_over(string bug, bool handsOver)
+    [Fact]
+    [ScriptOf(InjectedBugs.TurnsIgnored)]
+    public void A_sequencer_whose_followers_fall_silent_in_turn_hands_over()
     {
-        var cluster = LinkedCores.Writing(Enum.Parse<InjectedBugs>(bug));
+        var cluster = LinkedCores.Writing();
         cluster.Delay = (from, to) => (from == 1 || to == 1) && from + to - 1 == 2 + cluster.Time / 500 % 2
             ? Math.Max(0, 300 - cluster.Time % 500)
             : 0;
         cluster.Wait(5000);
-        Assert.Equal(handsOver, cluster.Sequencer != 1);
+        Script.Forbid("a sequencer with bad links that stays", cluster.Sequencer == 1);
     }
 
     [Fact]

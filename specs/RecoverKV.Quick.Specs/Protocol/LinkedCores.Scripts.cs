@@ -43,13 +43,12 @@ internal sealed partial class LinkedCores
         CarryOut(node, this[node].Take());
     }
 
-    /// <summary>A restart that keeps the injected bug, and may change the disk or the settings.</summary>
+    /// <summary>A restart that may change the disk or the settings.</summary>
     public void RestartWith(int node, Fact[]? disk = null, Func<ProtocolOptions, ProtocolOptions>? change = null)
     {
         var core = this[node].Core;
         var options = (change?.Invoke(core.Options) ?? core.Options) with { Run = core.Options.Run + 1 };
-        _kits[node - 1] = CoreKit.Start(
-            node, options.Nodes.Length, disk ?? this[node].OnDisk, _ => options, mutations: core.InjectedBugs);
+        _kits[node - 1] = CoreKit.Start(node, options.Nodes.Length, disk ?? this[node].OnDisk, _ => options);
         _unsynced[node - 1].Clear();
     }
 

@@ -22,7 +22,7 @@ internal sealed partial class LinkedCores
 
     public LinkedCores(
         int members, int waiting = 0, int? toleratedDelay = null, int lease = 1000,
-        Func<ProtocolOptions, ProtocolOptions>? change = null, InjectedBugs bug = InjectedBugs.None)
+        Func<ProtocolOptions, ProtocolOptions>? change = null)
     {
         _unsynced = [.. Enumerable.Range(1, members + waiting).Select(_ => new Queue<(int, long)>())];
         _kits =
@@ -39,7 +39,7 @@ internal sealed partial class LinkedCores
                     Lease = Ms(lease),
                     ToleratedDelay = toleratedDelay is { } delay ? Ms(delay) : options.ToleratedDelay,
                 };
-            }, mutations: bug)),
+            })),
         ];
         Wait(2000);
         Assert.Equal(1, Sequencer);
@@ -95,9 +95,9 @@ internal sealed partial class LinkedCores
         options with { ShortLease = Ms(100), DropAfter = Ms(100), Seed = (ulong)options.Self.Node.Name[^1] };
 
     /// <summary>Three such nodes, which have been taking writes for a while.</summary>
-    public static LinkedCores Writing(InjectedBugs bug = InjectedBugs.None)
+    public static LinkedCores Writing()
     {
-        var cluster = new LinkedCores(3, change: OfNode, bug: bug);
+        var cluster = new LinkedCores(3, change: OfNode);
         cluster.Put("k");
         cluster.KeepWriting();
         cluster.Wait(10_000);

@@ -1,5 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
+using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
@@ -55,16 +57,15 @@ public sealed class QuorumDelaySpec
         cluster.Until(() => cluster[3].Core.Patience == Ms(1000), within: 600);
     }
 
-    [Theory]
-    [InlineData(nameof(InjectedBugs.None), true)]
-    [InlineData(nameof(InjectedBugs.OwnPauseIsSilence), false)]
-    public void A_pause_of_the_whole_machine_changes_no_view(string bug, bool stays)
+    [Fact]
+    [ScriptOf(InjectedBugs.OwnPauseIsSilence)]
+    public void A_pause_of_the_whole_machine_changes_no_view()
     {
-        var cluster = LinkedCores.Writing(Enum.Parse<InjectedBugs>(bug));
+        var cluster = LinkedCores.Writing();
         var end = cluster.Time + 5000;
         cluster.IsPaused = _ => cluster.Time < end;
         cluster.Wait(8000);
-        Assert.Equal(stays, cluster.Views.Count == 1);
+        Script.Forbid("a needless election", cluster.Views.Count != 1);
     }
 
     [Fact]

@@ -10,12 +10,11 @@ internal static class Roles
     /// committed up to <paramref name="committed"/>.</summary>
     public static CoreKit Follower(
         int node = 2, long log = 0, long committed = 0, View? view = null,
-        Func<ProtocolOptions, ProtocolOptions>? options = null,
-        InjectedBugs mutations = InjectedBugs.None)
+        Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
         view ??= View1();
         var journal = log > 0 ? Journal(view, Batch(1, 1, log)) : Journal(view);
-        var kit = CoreKit.Start(node, view.Members.Length, journal, options, mutations: mutations);
+        var kit = CoreKit.Start(node, view.Members.Length, journal, options);
         if (committed > 0) kit.Receive(1, new Commit(view.Epoch, U(committed)));
         return kit;
     }

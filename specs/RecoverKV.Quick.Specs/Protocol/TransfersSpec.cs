@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Simulation.Bugs;
 using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
 using static RecoverKV.Specs.Protocol.Roles;
@@ -14,10 +15,10 @@ public sealed class TransfersSpec
 
     /// <summary>n3 lacks 3..9, and n1 says that these are in its checkpoint of uid 7 only. It is a new incarnation,
     /// because a member that hears no heartbeats would also canvass.</summary>
-    private static CoreKit Begun(int inFlight = 4, InjectedBugs bug = InjectedBugs.None)
+    private static CoreKit Begun(int inFlight = 4)
     {
         var kit = CoreKit.Start(
-            3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), o => o with { FetchesInFlight = inFlight }, 1, bug);
+            3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), o => o with { FetchesInFlight = inFlight }, 1);
         kit.Receive(1, new Commit(E(1), U(9))).Exactly(To(1, new Fetch(E(1), 1, Range(3, 9))));
         // Not before the other one has said so, too.
         kit.Receive(1, new Compacted(E(1), 1, U(7))).Exactly(To(2, new Fetch(E(1), 2, Range(3, 9))));
@@ -73,11 +74,11 @@ public sealed class TransfersSpec
         kit.Wait(3000).Nothing();
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.PartsInAnyOrder)]
-    internal void R10_parts_in_flight_are_written_in_order_and_not_mixed_with_another_response(InjectedBugs bug)
+    public void R10_parts_in_flight_are_written_in_order_and_not_mixed_with_another_response()
     {
-        var kit = Begun(bug: bug);
+        var kit = Begun();
         StatePage[] pages =
         [
             Page(-2, At("c")), Page(3, At("a")) with { NextId = -1 }, Page(3, At("x")) with { NextId = -7 },
@@ -86,7 +87,7 @@ public sealed class TransfersSpec
         Effect[] effects = [.. pages.SelectMany(page => kit.Receive(1, page)), .. pages.SelectMany(_ => Take(kit))];
 
         var written = effects.OfType<Effect.TakeState>().Select(take => (char)take.Chunk.Next!.Key.Span[0]);
-        bug.Causes("a garbled copy", string.Concat(written) != "abc");
+        Script.Forbid("a garbled copy", string.Concat(written) != "abc");
     }
 
     [Fact]

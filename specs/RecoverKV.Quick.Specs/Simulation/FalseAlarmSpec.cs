@@ -45,7 +45,7 @@ public sealed class FalseAlarmSpec
         var state = _cluster.Nodes[^1].Core!.State;
         foreach (var request in Rs(1, 4)) state.Apply(state.Applied.Next, request);
         var deletion = WriteRequestCodec.Create(1, 5, 0, [], command: Then(ADelete(KeyRange.Prefix("k"))));
-        void Step(long budget) => state.ApplyStep(U(5), deletion, false, 0, ref budget);
+        void Step(long budget) => state.ApplyStep(U(5), deletion, 0, ref budget);
         Step(budget: 1);
         Assert.True(state.IsPaused);
 

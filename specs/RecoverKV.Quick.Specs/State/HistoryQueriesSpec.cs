@@ -138,7 +138,7 @@ public sealed class HistoryQueriesSpec
         _kit.Put("\0grpc-1", "v");
         var delete = WriteRequestCodec.Create(1, 9, 0, [], command: Then(ADelete(KeyRange.All)));
         var budget = 1500L;
-        Assert.Null(_kit.State.ApplyStep(_kit.State.Applied.Next, delete, false, 0, ref budget));
+        Assert.Null(_kit.State.ApplyStep(_kit.State.Applied.Next, delete, 0, ref budget));
 
         Assert.Equal(3, _kit.State.Revision);
         Assert.Equal(["2 +3000 ~0 -0 a/00000"], await ListAsync(KeyRange.All));

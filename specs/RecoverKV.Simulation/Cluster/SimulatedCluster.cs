@@ -10,10 +10,9 @@ internal sealed class SimulatedCluster
 {
     private readonly Nemesis _nemesis;
 
-    public SimulatedCluster(Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null)
+    public SimulatedCluster(Scenario scenario, TextWriter? trace = null)
     {
         Scenario = scenario;
-        InjectedBugs = mutations;
         Trace = new Trace { Writer = trace };
         Scheduler = new Scheduler();
         Committed = new CommittedLog(scenario.Options.Sessions);
@@ -29,8 +28,6 @@ internal sealed class SimulatedCluster
     }
 
     public Scenario Scenario { get; }
-
-    public InjectedBugs InjectedBugs { get; }
 
     public Trace Trace { get; }
 

@@ -167,7 +167,7 @@ internal sealed class SimulatedNode
         Appended = Disk.ImageOf(Disk.Facts.Count);
         var state = ReplicaCore.NewState(options);
         saved.RestoreTo(state);
-        Core = new ReplicaCore(options, saved.Base, state) { InjectedBugs = _cluster.InjectedBugs };
+        Core = new ReplicaCore(options, saved.Base, state);
         // What a journal has lost is in the checkpoint: the state as a whole is compared, not its entries.
         Compared = Disk.Facts.Count < saved.Base.Fact ? saved.Base.Applied.Value : 0;
         Step(core =>

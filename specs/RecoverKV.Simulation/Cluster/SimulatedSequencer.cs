@@ -25,7 +25,7 @@ internal sealed class SimulatedSequencer
     public SimulatedSequencer(SimulatedCluster cluster, SimulatedNode node, ProtocolOptions options, Prng random)
     {
         (_cluster, _node, _life) = (cluster, node, node.Life);
-        Sequencer = new Sequencer(options, cluster.InjectedBugs);
+        Sequencer = new Sequencer(options);
         _toSequencer = new Mailbox(cluster, random.Fork());
         _toReplica = new Mailbox(cluster, random.Fork());
         cluster.Scheduler.After(random.Between(TimeSpan.Zero, TickInterval), Tick);

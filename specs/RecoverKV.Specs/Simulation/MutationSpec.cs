@@ -1,27 +1,11 @@
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Simulation;
-using RecoverKV.Specs.Protocol.Scripts;
+using RecoverKV.Simulation.Bugs;
 
 namespace RecoverKV.Specs.Simulation;
 
-/// <summary>The simulator finds the common injected bugs, with whichever seeds reach them.</summary>
+/// <summary>The search for a seed that finds an injected bug, and its report.</summary>
 public class MutationSpec
 {
-    public static TheoryData<string> Common { get; } = [.. MutationSearch.Common.Select(bug => bug.ToString())];
-
-    [Theory]
-    [MemberData(nameof(Common))]
-    public void A_common_bug_is_found_by_a_seed_that_passes_without_it(string bug)
-    {
-        var found = MutationSearch.Find(Enum.Parse<InjectedBugs>(bug), threads: 1);
-        Assert.True(found is not null, $"{MutationSearch.MaxRuns} runs did not find {bug}. A rare bug needs a script.");
-        Assert.True(found.WithoutIt is null, $"seed {found.Seed} also fails without {bug}: {found.WithoutIt}");
-    }
-
-    [Fact]
-    public void Every_bug_is_scripted_searched_or_of_timing() => Assert.Empty(Enum.GetValues<InjectedBugs>().Except(
-        [InjectedBugs.None, .. ScriptOfAttribute.Registered, .. MutationSearch.Common, .. MutationSearch.OfTiming]));
-
     [Fact]
     public void The_lowest_seed_is_found_whichever_is_found_first()
     {

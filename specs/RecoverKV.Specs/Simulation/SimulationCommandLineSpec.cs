@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Specs.Simulation;
@@ -7,7 +6,7 @@ namespace RecoverKV.Specs.Simulation;
 /// violation.</summary>
 public class SimulationCommandLineSpec
 {
-    private static (int Code, string Output, string Error) Run(params string[] arguments)
+    internal static (int Code, string Output, string Error) Run(params string[] arguments)
     {
         StringWriter output = new(), error = new();
         var code = new CommandLine(output, error).Run(arguments);
@@ -35,6 +34,9 @@ public class SimulationCommandLineSpec
     [InlineData("--seeds", "1", "--build", "abc")]
     [InlineData("--seeds", "1", "--trace", "1")]
     [InlineData("--mutations", "--faults", "None")]
+    [InlineData("--mutations")]
+    [InlineData("--seeds", "1", "--bug", "NoEpochGate")]
+    [InlineData("--inject", "no-such-directory")]
     [InlineData("--no-such-option")]
     [InlineData]
     public void Bad_input_gets_one_line_and_exit_code_2(params string[] arguments)
@@ -60,7 +62,7 @@ public class SimulationCommandLineSpec
     [Fact]
     public void The_section_names_the_seeds_that_failed()
     {
-        var failed = SeedRunner.RunOne(Scenario.Draw(1), InjectedBugs.AcknowledgeBeforeDurable);
+        var failed = SeedRunner.RunOne(Scenario.Draw(1)) with { Violation = new("Answers", "wrong") };
         var text = RunReport.Text(1, 3, 2, new Totals(failed.Statistics, [failed], TimeSpan.FromSeconds(1)));
         Assert.Contains("| Outcome | **1 with a violation** |", text, StringComparison.Ordinal);
         Assert.Contains($"| 1 | {failed.Violation!.Property}: ", text, StringComparison.Ordinal);
@@ -76,20 +78,6 @@ public class SimulationCommandLineSpec
         Assert.Contains("seed 1: all properties hold", output, StringComparison.Ordinal);
 
         Assert.Equal((0, output, ""), Run("--trace", "1", "--build", BuildId.Value));
-    }
-
-    [Fact]
-    public void A_violation_is_exit_code_1_with_the_command_that_repeats_it()
-    {
-        var (code, output, error) = Run("--seeds", "1", "--bug", "AcknowledgeBeforeDurable");
-        Assert.Equal((1, ""), (code, error));
-        Assert.Contains(
-            $"--trace 1 --build {BuildId.Value} --bug \"AcknowledgeBeforeDurable\"", output, StringComparison.Ordinal);
-
-        (code, var trace, error) = Run("--trace", "1", "--build", BuildId.Value, "--bug", "AcknowledgeBeforeDurable");
-        Assert.Equal((1, ""), (code, error));
-        var property = output.Split('\n').Single(l => l.StartsWith("seed 1: ", StringComparison.Ordinal))[8..];
-        Assert.Contains(property, trace, StringComparison.Ordinal);
     }
 
     [Fact]

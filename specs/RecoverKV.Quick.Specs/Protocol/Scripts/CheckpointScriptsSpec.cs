@@ -2,6 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 using static RecoverKV.Specs.State.StateKit;
 
@@ -13,28 +14,28 @@ public sealed class CheckpointScriptsSpec
     private static readonly Synchronize Election =
         new(E(4), View(3, 2, 3, [1, 2], (1, 1), (2, 3), (3, 5)), U(6), Node(2));
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.CheckpointBeforeJournal)]
-    internal void A_crash_just_after_a_checkpoint_is_not_a_loss_of_data(InjectedBugs bug)
+    public void A_crash_just_after_a_checkpoint_is_not_a_loss_of_data()
     {
-        var kit = Roles.Follower(log: 2, committed: 2, mutations: bug);
+        var kit = Roles.Follower(log: 2, committed: 2);
         kit.Receive(1, Append(1, 3, 3, committed: 2));
         var checkpoint = kit.Core.Checkpoints.Begin()!;
         Assert.True(checkpoint.Base.Fact > kit.OnDisk.Length);
 
         if (!kit.Core.Checkpoints.MayFinish(checkpoint)) kit.DiskCatchesUp();
         Assert.True(kit.Core.Checkpoints.MayFinish(checkpoint));
-        bug.Causes("the withdrawal of a sound replica", Restart(kit, checkpoint.Base, Rs(1, 2)).HasLostData);
+        Script.Forbid("the withdrawal of a sound replica", Restart(kit, checkpoint.Base, Rs(1, 2)).HasLostData);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.CheckpointCommitsEarly)]
-    internal void A_replay_does_not_apply_an_orphan_whose_uid_was_committed_later(InjectedBugs bug)
+    public void A_replay_does_not_apply_an_orphan_whose_uid_was_committed_later()
     {
         var deletion = WriteRequestCodec.Create(1, 4, 0, [], command: Then(ADelete(KeyRange.Prefix("k"))));
         WriteRequest[] log = [.. Rs(1, 3), deletion, .. Rs(5, 6)];
         var kit = CoreKit.Start(
-            3, 3, Journal(View1(), new Batch(E(1), U(1), log)), o => o with { DeletesPerStep = 1 }, mutations: bug);
+            3, 3, Journal(View1(), new Batch(E(1), U(1), log)), o => o with { DeletesPerStep = 1 });
         kit.Receive(2, new InstallView(View(2, 2, 3, [1, 2], (1, 1), (2, 6))));
         kit.DiskCatchesUp();
         kit.Receive(2, new Commit(E(2), U(6)));
@@ -43,7 +44,7 @@ public sealed class CheckpointScriptsSpec
         // Uid 5 is not applied yet, so the replay includes its batch, which ends with the orphan.
         var from = kit.Core.Checkpoints.Begin()!.Base;
         Assert.Equal((U(4), U(5), U(6)), (from.Applied, kit.Core.Contiguous, from.Committed));
-        bug.Causes("an applied orphan", Restart(kit, from, log).State.Find("k6") is not null);
+        Script.Forbid("an applied orphan", Restart(kit, from, log).State.Find("k6") is not null);
     }
 
     [Fact]
@@ -96,7 +97,7 @@ public sealed class CheckpointScriptsSpec
     {
         var state = ReplicaCore.NewState(kit.Core.Options);
         foreach (var request in log.Take((int)from.Applied.Value)) state.Apply(state.Applied.Next, request);
-        var core = new ReplicaCore(kit.Core.Options, from, state) { InjectedBugs = kit.Core.InjectedBugs };
+        var core = new ReplicaCore(kit.Core.Options, from, state);
         foreach (var fact in kit.OnDisk.Skip((int)from.ReplayFrom - 1)) core.Replay(fact);
         core.Start(kit.Now);
         return core;

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -10,11 +11,11 @@ public sealed class ClientLeaseScriptsSpec
     private const long Id = 7;
     private const int Ttl = 4500;
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseTimesKept, InjectedBugs.RenewalNotLogged)]
-    internal void A_lease_that_is_renewed_just_before_a_fail_over_has_its_full_time(InjectedBugs bug)
+    public void A_lease_that_is_renewed_just_before_a_fail_over_has_its_full_time()
     {
-        var cluster = WithLease(bug);
+        var cluster = WithLease();
         cluster.Wait(Ttl - 500);
         var end = cluster.Time + Ttl;
         Assert.True(IsRenewed(cluster));
@@ -22,14 +23,14 @@ public sealed class ClientLeaseScriptsSpec
         cluster.FailOver();
         Assert.True(cluster.Time < end);
         cluster.Until(() => !HasLease(cluster, 2), within: 3 * Ttl);
-        bug.Causes("an early expiry", cluster.Time < end);
+        Script.Forbid("an early expiry", cluster.Time < end);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EndingKeptAlive)]
-    internal void A_lease_whose_expiry_is_on_its_way_to_the_disk_is_not_renewed(InjectedBugs bug)
+    public void A_lease_whose_expiry_is_on_its_way_to_the_disk_is_not_renewed()
     {
-        var cluster = WithLease(bug);
+        var cluster = WithLease();
         Assert.True(IsRenewed(cluster));
         cluster.DiskDelay = _ => 400;
         cluster.Until(() => Commands(cluster[1].Journal).Any(command => command is EndLeases), within: 2 * Ttl);
@@ -37,14 +38,14 @@ public sealed class ClientLeaseScriptsSpec
 
         var isRenewed = IsRenewed(cluster);
         cluster.Until(() => !HasLease(cluster, 1), within: Ttl / 2);
-        bug.Causes("an early expiry", isRenewed);
+        Script.Forbid("an early expiry", isRenewed);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EndOfAnotherLease)]
-    internal void The_expiry_of_a_lease_spares_the_next_one_with_its_id(InjectedBugs bug)
+    public void The_expiry_of_a_lease_spares_the_next_one_with_its_id()
     {
-        var cluster = WithLease(bug);
+        var cluster = WithLease();
         var core = cluster[1].Core;
         cluster.Until(() => core.TimeLeft(core.State.Leases.Find(Id)!) < Ms(100));
         cluster.DiskDelay = _ => 300;
@@ -53,14 +54,14 @@ public sealed class ClientLeaseScriptsSpec
 
         cluster.Put("k");
         Assert.True(Commands(cluster[1].OnDisk) is [GrantLease, RevokeLease, GrantLease, EndLeases]);
-        bug.Causes("an early expiry", !HasLease(cluster, 1));
+        Script.Forbid("an early expiry", !HasLease(cluster, 1));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseAnswerBeforeCommit)]
-    internal void A_lease_that_a_follower_knows_to_be_revoked_is_not_renewed(InjectedBugs bug)
+    public void A_lease_that_a_follower_knows_to_be_revoked_is_not_renewed()
     {
-        var cluster = WithLease(bug);
+        var cluster = WithLease();
         Assert.True(IsRenewed(cluster));
         cluster.Hold(packet => packet.Message is HeartbeatAck or Appended _);
         cluster.Begin(new RevokeLease(Id));
@@ -70,12 +71,12 @@ public sealed class ClientLeaseScriptsSpec
         var commit = new Commit(cluster.View.Epoch, cluster[1].Core.Contiguous);
         cluster.Deliver(new LinkedCores.Packet(1, 2, cluster[1].Core.HeaderTo(Node(2)), commit));
         Assert.Equal((true, false), (HasLease(cluster, 1), HasLease(cluster, 2)));
-        bug.Causes("the renewal of a revoked lease", IsRenewed(cluster));
+        Script.Forbid("the renewal of a revoked lease", IsRenewed(cluster));
     }
 
-    private static LinkedCores WithLease(InjectedBugs bug)
+    private static LinkedCores WithLease()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.Execute(new GrantLease(Id, Ttl));
         cluster.Until(() => cluster[1].Core.State.Leases.Clock.Reading > 0);
         return cluster;

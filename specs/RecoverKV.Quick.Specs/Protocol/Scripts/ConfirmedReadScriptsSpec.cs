@@ -1,16 +1,17 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
 
 /// <summary>R5: reads that a majority confirms, and leases that a clock cannot be trusted with.</summary>
 public sealed class ConfirmedReadScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EarlierConfirmationUsed)]
-    internal void A_confirmation_serves_only_the_reads_that_arrived_before_it_began(InjectedBugs bug)
+    public void A_confirmation_serves_only_the_reads_that_arrived_before_it_began()
     {
-        var cluster = WithoutLeases(bug);
+        var cluster = WithoutLeases();
         var replies = cluster.Hold(packet => packet.Message is ConfirmReply);
         var early = cluster.BeginRead(1, "latest");
         cluster.Until(() => replies.Count > 0);
@@ -20,35 +21,35 @@ public sealed class ConfirmedReadScriptsSpec
         cluster.Deliver(replies[0]);
 
         Assert.True(IsStale(early));
-        bug.Causes("a stale read", IsStale(late));
+        Script.Forbid("a stale read", IsStale(late));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.HigherPromiseConfirms)]
-    internal void Members_of_a_later_view_confirm_nothing(InjectedBugs bug)
+    public void Members_of_a_later_view_confirm_nothing()
     {
-        var cluster = WithoutLeases(bug);
+        var cluster = WithoutLeases();
         Suspend(cluster, 1);
-        bug.Causes("a stale read", IsStale(ReadWithRepliesOf(cluster, 2)));
+        Script.Forbid("a stale read", IsStale(ReadWithRepliesOf(cluster, 2)));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.AnyIncarnationConfirms)]
-    internal void A_node_that_has_lost_its_promises_confirms_nothing(InjectedBugs bug)
+    public void A_node_that_has_lost_its_promises_confirms_nothing()
     {
-        var cluster = WithoutLeases(bug);
+        var cluster = WithoutLeases();
         Suspend(cluster, 1);
         cluster.Wipe(3);
         var read = ReadWithRepliesOf(cluster, 3);
         Assert.Equal(Epoch.Zero, cluster[3].Core.PromisedEpoch);
-        bug.Causes("a stale read", IsStale(read));
+        Script.Forbid("a stale read", IsStale(read));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EarlierRunConfirms)]
-    internal void A_reply_to_an_earlier_process_confirms_nothing(InjectedBugs bug)
+    public void A_reply_to_an_earlier_process_confirms_nothing()
     {
-        var cluster = WithoutLeases(bug);
+        var cluster = WithoutLeases();
         var replies = cluster.Record(packet => packet.Message is ConfirmReply);
         Assert.True(cluster.Finds(3, "k"));
         cluster.RestartWith(3);
@@ -56,26 +57,26 @@ public sealed class ConfirmedReadScriptsSpec
         Suspend(cluster, 3);
         var read = cluster.BeginRead(3, "latest");
         cluster.Deliver(replies[0]);
-        bug.Causes("a stale read", IsStale(read));
+        Script.Forbid("a stale read", IsStale(read));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.AnyEchoConfirms, InjectedBugs.ReadModeIgnored)]
-    internal void A_late_heartbeat_confirms_no_read(InjectedBugs bug)
+    public void A_late_heartbeat_confirms_no_read()
     {
-        var cluster = WithoutLeases(bug);
+        var cluster = WithoutLeases();
         var heartbeat = NextHeartbeatTo(cluster, 3);
         Suspend(cluster, 3);
         var read = cluster.BeginRead(3, "latest");
         cluster.Deliver(heartbeat);
-        bug.Causes("a stale read", IsStale(read));
+        Script.Forbid("a stale read", IsStale(read));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.ReadIndexNotConfirmed)]
-    internal void A_deposed_sequencer_gives_an_observer_no_read_index(InjectedBugs bug)
+    public void A_deposed_sequencer_gives_an_observer_no_read_index()
     {
-        var cluster = WithoutLeases(bug, waiting: 1);
+        var cluster = WithoutLeases(waiting: 1);
         cluster.Ask(MembershipAction.AddObserver, "n4");
         cluster.Until(() => cluster[4].Core.Serves(cluster[4].Now));
         Assert.True(cluster.Finds(4, "k"));
@@ -84,43 +85,43 @@ public sealed class ConfirmedReadScriptsSpec
         var requests = cluster.Record(packet => packet is { To: 1, Message: ReadIndexRequest });
         var read = cluster.BeginRead(4, "latest");
         cluster.Until(() => requests.Count > 0 && read() is not null);
-        bug.Causes("a stale read", IsStale(read));
+        Script.Forbid("a stale read", IsStale(read));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.KeepAliveUnderLease)]
-    internal void A_deposed_sequencer_that_trusts_its_read_lease_renews_no_client_lease(InjectedBugs bug)
+    public void A_deposed_sequencer_that_trusts_its_read_lease_renews_no_client_lease()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.Execute(new GrantLease(7, 60_000));
         cluster.Until(() => cluster[1].Core.State.Leases.Clock.Reading > 0);
         Assert.True(IsRenewed(cluster));
         Suspend(cluster, 1);
         cluster.Execute(new RevokeLease(7));
         Assert.True(cluster.HasReadLease(1));
-        bug.Causes("the renewal of a revoked lease", IsRenewed(cluster));
+        Script.Forbid("the renewal of a revoked lease", IsRenewed(cluster));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.HigherEpochIgnored)]
-    internal void A_node_gives_up_its_lease_when_it_hears_of_a_higher_epoch(InjectedBugs bug)
+    public void A_node_gives_up_its_lease_when_it_hears_of_a_higher_epoch()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         Suspend(cluster, 1);
         var refusals = cluster.Record(IsRefusal, isLost: packet => packet.To == 1 && !IsRefusal(packet));
         Assert.True(cluster.HasReadLease(1));
         cluster.CutOff.Clear();
         cluster.Until(() => refusals.Count > 0);
-        bug.Causes("a stale read", IsStale(cluster.BeginRead(1, "latest")));
+        Script.Forbid("a stale read", IsStale(cluster.BeginRead(1, "latest")));
 
         static bool IsRefusal(LinkedCores.Packet packet) => packet.Message is Refuse;
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.DoubtedLeaseRevived)]
-    internal void After_a_pause_of_its_clock_a_node_takes_no_lease_that_was_in_flight(InjectedBugs bug)
+    public void After_a_pause_of_its_clock_a_node_takes_no_lease_that_was_in_flight()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var grants = cluster.Hold(packet => packet is { To: 3, Message: ConfirmReply });
         cluster.Until(() => grants.Count == 2);
         Suspend(cluster, 3);
@@ -128,7 +129,7 @@ public sealed class ConfirmedReadScriptsSpec
         cluster.Input(3, (core, now) => core.ClockPaused(now));
         Assert.False(cluster.HasReadLease(3));
         grants.ForEach(cluster.Deliver);
-        bug.Causes("a stale read", IsStale(cluster.BeginRead(3, "latest")));
+        Script.Forbid("a stale read", IsStale(cluster.BeginRead(3, "latest")));
     }
 
     [Fact]
@@ -155,7 +156,7 @@ public sealed class ConfirmedReadScriptsSpec
     [InlineData(2)]
     public void A_read_takes_one_round_trip_to_either_peer_and_no_disk(int node)
     {
-        var cluster = WithoutLeases(InjectedBugs.None);
+        var cluster = WithoutLeases();
         (cluster.Delay, cluster.DiskDelay) = ((_, _) => 20, _ => 600_000);
         cluster.CutOff.Add(3 - node);
         var start = cluster.Time;
@@ -166,7 +167,7 @@ public sealed class ConfirmedReadScriptsSpec
     [Fact]
     public void Heartbeats_confirm_where_the_peers_run_0_4_0()
     {
-        var cluster = WithoutLeases(InjectedBugs.None);
+        var cluster = WithoutLeases();
         var ignored = cluster.Hold(packet => packet.Message is Confirm);
         cluster.Patience = 400;
         cluster.Execute(new GrantLease(7, 60_000));
@@ -200,9 +201,9 @@ public sealed class ConfirmedReadScriptsSpec
         Assert.Equal(0, greedy.Share.HeldLeases);
     }
 
-    private static LinkedCores WithoutLeases(InjectedBugs bug, int waiting = 0)
+    private static LinkedCores WithoutLeases(int waiting = 0)
     {
-        var cluster = new LinkedCores(3, waiting, change: options => options with { ReadsByMajority = true }, bug: bug);
+        var cluster = new LinkedCores(3, waiting, change: options => options with { ReadsByMajority = true });
         cluster.Put("k");
         return cluster;
     }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -7,13 +8,13 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// that run.</summary>
 public sealed class DisconnectionScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.DisconnectionIgnored)]
-    internal void A_dead_sequencer_is_replaced_at_once_if_no_lease_runs(InjectedBugs bug)
+    public void A_dead_sequencer_is_replaced_at_once_if_no_lease_runs()
     {
-        var cluster = LinkedCores.Writing(bug);
+        var cluster = LinkedCores.Writing();
         cluster.Sever(1);
-        bug.Causes("a slow fail-over", !cluster.Reaches(() => Serve(cluster, "n2 n3"), within: 10));
+        Script.Forbid("a slow fail-over", !cluster.Reaches(() => Serve(cluster, "n2 n3"), within: 10));
     }
 
     [Theory]
@@ -34,7 +35,7 @@ public sealed class DisconnectionScriptsSpec
     [Fact]
     public void The_candidate_names_the_lease_and_asks_for_a_tick_at_its_end()
     {
-        var cluster = Script.WithLeases(InjectedBugs.None);
+        var cluster = Script.WithLeases();
         cluster.TakeLease(1, grantor: 3);
         var (kit, end) = (cluster[2], cluster[2].Now + Ms(500));
         cluster.Sever(1);
@@ -133,17 +134,17 @@ public sealed class DisconnectionScriptsSpec
         Assert.InRange(cluster.Put("k"), 0, 10);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.HeardSequencerDeposed)]
-    internal void One_bad_link_deposes_nobody(InjectedBugs bug)
+    public void One_bad_link_deposes_nobody()
     {
-        var cluster = LinkedCores.Writing(bug);
+        var cluster = LinkedCores.Writing();
         var canvasses = cluster.Record(
             packet => packet is { From: 2, Message: Canvass }, isLost: packet => packet.From + packet.To == 3);
         cluster.Disconnect(1, 2);
         cluster.Wait(5000);
         Assert.NotEmpty(canvasses);
-        bug.Causes("a needless election", cluster.Views.Any(view => view.Sequencer != Node(1)));
+        Script.Forbid("a needless election", cluster.Views.Any(view => view.Sequencer != Node(1)));
     }
 
     [Theory]
@@ -161,15 +162,15 @@ public sealed class DisconnectionScriptsSpec
         Assert.All(cluster.Views, view => Assert.Equal(Node(1), view.Sequencer));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.ResetsTrusted)]
-    internal void Connections_that_are_reset_every_second_cause_one_election(InjectedBugs bug)
+    public void Connections_that_are_reset_every_second_cause_one_election()
     {
-        var cluster = new LinkedCores(3, change: LinkedCores.OfNode, bug: bug);
+        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
         for (var second = 0; second < 70; second++) ResetConnectionsOfSequencer(cluster);
         var elections = cluster.Views.Zip(cluster.Views.Skip(1)).Count(v => v.First.Sequencer != v.Second.Sequencer);
         Assert.NotEqual(0, elections);
-        bug.Causes("a stream of elections", elections > 1);
+        Script.Forbid("a stream of elections", elections > 1);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -8,20 +9,20 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>The past does not lengthen a fail-over, and a node says what one waits for.</summary>
 public sealed class FailOverScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseTimeStretched)]
-    internal void Pauses_that_have_ended_do_not_delay_an_election(InjectedBugs bug)
+    public void Pauses_that_have_ended_do_not_delay_an_election()
     {
-        var cluster = AfterPauses(bug);
+        var cluster = AfterPauses();
         var views = cluster.Views.Count;
         cluster.CutOff.Add(cluster.Sequencer);
-        bug.Causes("a slow fail-over", !cluster.Reaches(() => cluster.Views.Count > views, within: 1500));
+        Script.Forbid("a slow fail-over", !cluster.Reaches(() => cluster.Views.Count > views, within: 1500));
     }
 
     [Fact]
     public void A_sequencer_that_goes_deaf_after_the_pauses_of_others_makes_way()
     {
-        var cluster = AfterPauses(InjectedBugs.None);
+        var cluster = AfterPauses();
         var deaf = cluster.Sequencer;
         cluster.Hold(packet => packet.To == deaf);
         cluster.Until(() => cluster.Views[^1].Sequencer != Node(deaf), within: 5000);
@@ -30,7 +31,7 @@ public sealed class FailOverScriptsSpec
     [Fact]
     public void So_does_a_candidate()
     {
-        var cluster = AfterPauses(InjectedBugs.None);
+        var cluster = AfterPauses();
         var deaf = cluster.Sequencer;
         cluster.Hold(packet => packet.To == deaf && packet.Message is not (CanvassReply or Promise _));
         cluster.BeginViewChange();
@@ -114,7 +115,7 @@ public sealed class FailOverScriptsSpec
     [Fact]
     public void A_longer_lease_is_waited_out_and_named()
     {
-        var cluster = WithLongLease(InjectedBugs.None);
+        var cluster = WithLongLease();
         cluster.CutOff.Add(1);
         var warnings = cluster[3].Wait(5000).OfType<Effect.Warning>();
         Assert.Equal(LogEvents.WritesWaiting, Assert.Single(warnings).Event);
@@ -126,25 +127,26 @@ public sealed class FailOverScriptsSpec
         Assert.Equal((false, Ms(1000)), (cluster.HasReadLease(1), cluster.View.Lease));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.NoWaitForLease)]
-    internal void A_longer_lease_outlasts_a_handover_and_a_restart_of_the_successor(InjectedBugs bug)
+    public void A_longer_lease_outlasts_a_handover_and_a_restart_of_the_successor()
     {
-        var cluster = WithLongLease(bug);
+        var cluster = WithLongLease();
         cluster.CutOff.Add(3);
         cluster.AskOnce(cluster.Request(MembershipAction.MoveSequencer, "n2"));
         cluster.Wait(500);
-        if (bug == InjectedBugs.None) Assert.StartsWith("writes wait for the read lease of ", cluster[2].Trouble);
+        var trouble = cluster[2].Trouble;
         cluster.Patience = 30_000;
         cluster.RestartWith(2);
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
+        Assert.StartsWith("writes wait for the read lease of ", trouble);
     }
 
     [Fact]
     public void A_successor_returns_to_its_own_lease_time_once_the_longer_one_is_over()
     {
-        var cluster = WithLongLease(InjectedBugs.None);
+        var cluster = WithLongLease();
         cluster.CutOff.Add(3);
         cluster.AskOnce(cluster.Request(MembershipAction.MoveSequencer, "n2"));
         cluster.Until(() => cluster.Views[^1].Lease == Ms(1000), within: 22_000);
@@ -176,11 +178,11 @@ public sealed class FailOverScriptsSpec
             cluster[2].Trouble);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LateIncarnationAdmitted)]
-    internal void A_campaign_that_stood_still_admits_no_data_directory_that_is_newer_than_itself(InjectedBugs bug)
+    public void A_campaign_that_stood_still_admits_no_data_directory_that_is_newer_than_itself()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var promises = cluster.Record(
             packet => packet.Message is Promise, isLost: packet => packet is { From: 3, To: 1 });
         cluster.BeginViewChange();
@@ -198,12 +200,12 @@ public sealed class FailOverScriptsSpec
         var request = new RequestPromise(cluster[1].Core.PromisedEpoch, Epoch.Zero);
         cluster.Deliver(new LinkedCores.Packet(1, 3, cluster[1].Core.HeaderTo(Node(3)), request));
         cluster.Until(() => promises.Count > 0);
-        bug.Causes("a view without a committed write", cluster.Reaches(() => cluster[1].Core.IsSequencer, 10_000));
+        Script.Forbid("a view without a committed write", cluster.Reaches(() => cluster[1].Core.IsSequencer, 10_000));
     }
 
-    private static LinkedCores AfterPauses(InjectedBugs bug)
+    private static LinkedCores AfterPauses()
     {
-        var cluster = LinkedCores.Writing(bug);
+        var cluster = LinkedCores.Writing();
         var start = cluster.Time;
         cluster.IsPaused = node => node != 1 && cluster.Time - start is < 8000 or (>= 9000 and < 17_000);
         cluster.Wait(17_500);
@@ -216,9 +218,9 @@ public sealed class FailOverScriptsSpec
     }
 
     // n1 leads a view whose lease time is longer than the setting of the others, as a node of 0.4.0 may.
-    private static LinkedCores WithLongLease(InjectedBugs bug)
+    private static LinkedCores WithLongLease()
     {
-        var cluster = new LinkedCores(3, lease: 20_000, bug: bug);
+        var cluster = new LinkedCores(3, lease: 20_000);
         cluster.RestartWith(2, change: options => options with { Lease = Ms(1000) });
         cluster.RestartWith(3, change: options => options with { Lease = Ms(1000) });
         cluster.Until(() => cluster.HasReadLease(2) && cluster.HasReadLease(3));

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 using static RecoverKV.Specs.State.StateKit;
 
@@ -7,22 +8,22 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R1 to R3, R7, R11: replicas agree on the committed entries, and keep them.</summary>
 public sealed class LogScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.NoEpochGate)]
-    internal void A_late_batch_of_a_deposed_sequencer_is_ignored(InjectedBugs bug)
+    public void A_late_batch_of_a_deposed_sequencer_is_ignored()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var (orphan, held) = FailOverWithOrphan(cluster);
 
         cluster.Deliver(held.First(packet => packet.To != cluster.Sequencer));
-        bug.Causes("two committed entries with one uid", DifferAtNextWrite(cluster, orphan, 2, 3));
+        Script.Forbid("two committed entries with one uid", DifferAtNextWrite(cluster, orphan, 2, 3));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.OwnSequencerNotFenced)]
-    internal void A_late_batch_of_the_own_sequencer_is_ignored_in_its_next_view(InjectedBugs bug)
+    public void A_late_batch_of_the_own_sequencer_is_ignored_in_its_next_view()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.Put("k");
         var (epoch, uid) = (cluster.View.Epoch, cluster[1].Core.Contiguous.Next);
         cluster.BeginViewChange();
@@ -32,16 +33,16 @@ public sealed class LogScriptsSpec
         // These cores embed their sequencers, so the script stands in for the mailbox between the two.
         var late = new SequencerOutput.Replicate(Append(epoch.Value, uid.Value, uid.Value));
         cluster.Input(1, (core, now) => core.Receive(now, late));
-        bug.Causes("two committed entries with one uid", DifferAtNextWrite(cluster, uid, 1, 2));
+        Script.Forbid("two committed entries with one uid", DifferAtNextWrite(cluster, uid, 1, 2));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.VotesForgotten)]
-    internal void A_restarted_voter_does_not_promise_its_epoch_to_another_candidate(InjectedBugs bug)
+    public void A_restarted_voter_does_not_promise_its_epoch_to_another_candidate()
     {
-        var voter = Roles.Follower(3, mutations: bug);
+        var voter = Roles.Follower(3);
         Assert.True(Promises(voter, candidate: 2));
-        bug.Causes("two promises of one epoch", Promises(voter.Crash(), candidate: 1));
+        Script.Forbid("two promises of one epoch", Promises(voter.Crash(), candidate: 1));
 
         static bool Promises(CoreKit kit, int candidate)
         {
@@ -51,11 +52,11 @@ public sealed class LogScriptsSpec
         }
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.OrphanAcknowledged)]
-    internal void An_orphan_that_is_still_on_disk_does_not_count_in_an_election(InjectedBugs bug)
+    public void An_orphan_that_is_still_on_disk_does_not_count_in_an_election()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var (orphan, _) = FailOverWithOrphan(cluster);
         cluster.Put("l");
         cluster.CutOff.Add(cluster.Sequencer);
@@ -68,14 +69,14 @@ public sealed class LogScriptsSpec
         cluster.Until(() => reports.Count > 0);
         Assert.Contains(cluster[1].Journal, fact => fact is OrphansDropped);
         Assert.Null(cluster[1].Core.EntryAt(orphan));
-        bug.Causes("an acknowledgement of a missing entry", ((Synchronized)reports[0].Message).Contiguous >= orphan);
+        Script.Forbid("an acknowledgement of a missing entry", ((Synchronized)reports[0].Message).Contiguous >= orphan);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LateSynchronization)]
-    internal void A_late_copy_of_a_synchronization_drops_no_entry_of_the_new_view(InjectedBugs bug)
+    public void A_late_copy_of_a_synchronization_drops_no_entry_of_the_new_view()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.Put("k");
         var copies = cluster.Record(packet => packet.Message is Synchronize);
         cluster.FailOver();
@@ -85,14 +86,14 @@ public sealed class LogScriptsSpec
         Assert.Equal((uid, uid.Previous), (follower.Contiguous, follower.Committed));
 
         cluster.Deliver(copies[^1]);
-        bug.Causes("the loss of a committed entry", follower.Contiguous < uid);
+        Script.Forbid("the loss of a committed entry", follower.Contiguous < uid);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.AmnesiaTrusted)]
-    internal void A_member_that_has_lost_a_committed_entry_is_not_a_donor(InjectedBugs bug)
+    public void A_member_that_has_lost_a_committed_entry_is_not_a_donor()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.MoveAway(3);
         var earlierDisk = cluster[2].OnDisk;
         cluster.Hold(packet => packet is { To: 3, Message: Entries or Append _ });
@@ -106,14 +107,14 @@ public sealed class LogScriptsSpec
         cluster.Until(() => promises.Count > 0);
         Assert.True(cluster[2].Core.Contiguous < uid);
         var isElected = cluster.Reaches(() => cluster.InSync == "n2 n3", within: 10_000);
-        bug.Causes("a view without a committed entry", isElected && cluster.View.FirstUid <= uid);
+        Script.Forbid("a view without a committed entry", isElected && cluster.View.FirstUid <= uid);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.HistoryTrimmedTooFar)]
-    internal void A_member_that_has_missed_several_views_still_drops_its_orphan(InjectedBugs bug)
+    public void A_member_that_has_missed_several_views_still_drops_its_orphan()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         var (orphan, _) = FailOverWithOrphan(cluster);
         for (var views = 0; views < 3; views++)
         {
@@ -124,7 +125,7 @@ public sealed class LogScriptsSpec
 
         cluster.CutOff.Clear();
         cluster.Until(() => cluster[1].Core.Applied >= orphan);
-        bug.Causes("an applied orphan", cluster[1].Core.State.Find("orphan") is not null);
+        Script.Forbid("an applied orphan", cluster[1].Core.State.Find("orphan") is not null);
     }
 
     // The last batch of n1 reaches no other node, and the next view begins at its uid.

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -7,12 +8,12 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R5: read leases stay safe beside a node of 0.5.0, which neither notes nor lists them.</summary>
 public sealed class MixedReleaseScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.PromiseUnderLease)]
-    internal void A_voter_waits_out_its_grants_for_a_candidate_that_would_not(InjectedBugs bug)
+    public void A_voter_waits_out_its_grants_for_a_candidate_that_would_not()
     {
         var cluster = new LinkedCores(
-            3, change: o => o with { ShortLease = Ms(500), SilenceLimit = Ms(60_000) }, bug: bug);
+            3, change: o => o with { ShortLease = Ms(500), SilenceLimit = Ms(60_000) });
         var held = cluster.Hold(packet => packet.From == 2 || packet.To == 2);
         cluster.Until(() => held.Any(packet => packet is { From: 2, Message: Canvass }));
         Assert.True(!cluster.Finds(1, "k") && cluster.HasReadLease(1));
@@ -22,26 +23,26 @@ public sealed class MixedReleaseScriptsSpec
         cluster.Disconnect(1, 3);
         cluster.Deliver(held.First(packet => packet is { To: 3, Message: Canvass }));
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseWithoutSequencer)]
-    internal void A_lease_does_not_rest_on_a_follower_that_may_be_rolled_back(InjectedBugs bug)
+    public void A_lease_does_not_rest_on_a_follower_that_may_be_rolled_back()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         cluster.AskForLease(3, grantor: 2);
         cluster.RestartWith(2);
         ImitateOldRelease(cluster, 2);
         cluster.Sever(3);
-        bug.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.UnlistedLeasesIgnored)]
-    internal void A_successor_waits_out_the_grants_of_a_sequencer_that_was_rolled_back(InjectedBugs bug)
+    public void A_successor_waits_out_the_grants_of_a_sequencer_that_was_rolled_back()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         cluster.TakeLease(3, grantor: 1);
         cluster.Sever(3);
         cluster.AskOnce(cluster.Request(MembershipAction.MoveSequencer, "n2"));
@@ -49,14 +50,14 @@ public sealed class MixedReleaseScriptsSpec
         ImitateOldRelease(cluster, 1);
         cluster.UntilNextView();
         Assert.Equal(2, cluster.Sequencer);
-        bug.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LongLeaseNotAwaited)]
-    internal void A_quick_election_waits_out_a_lease_that_a_follower_takes_from_echoes(InjectedBugs bug)
+    public void A_quick_election_waits_out_a_lease_that_a_follower_takes_from_echoes()
     {
-        var cluster = Script.WithLeases(bug, members: 5);
+        var cluster = Script.WithLeases(members: 5);
         ImitateOldRelease(cluster, 5, hasLongLeases: true);
         cluster.Wait(2000);
         cluster.Sever(5);
@@ -64,19 +65,19 @@ public sealed class MixedReleaseScriptsSpec
         cluster.UntilNextView();
         cluster.Put("latest");
         // Such a node answers reads by itself for as long as it is ALIVE.
-        bug.Causes("a commit without the holder of a read lease", cluster[5].Mode == NodeMode.Alive);
+        Script.Forbid("a commit without the holder of a read lease", cluster[5].Mode == NodeMode.Alive);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LongLeaseNotAwaited)]
-    internal void So_does_a_sequencer_that_drops_this_follower(InjectedBugs bug)
+    public void So_does_a_sequencer_that_drops_this_follower()
     {
-        var cluster = new LinkedCores(3, lease: 3000, change: LinkedCores.OfNode, bug: bug);
+        var cluster = new LinkedCores(3, lease: 3000, change: LinkedCores.OfNode);
         ImitateOldRelease(cluster, 3, hasLongLeases: true);
         cluster.Wait(3000);
         cluster.Sever(3);
         cluster.Put("latest");
-        bug.Causes("a commit without the holder of a read lease", cluster[3].Mode == NodeMode.Alive);
+        Script.Forbid("a commit without the holder of a read lease", cluster[3].Mode == NodeMode.Alive);
     }
 
     [Fact]

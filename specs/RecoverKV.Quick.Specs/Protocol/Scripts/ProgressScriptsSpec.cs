@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 using static RecoverKV.Specs.State.StateKit;
 
@@ -7,11 +8,11 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R1, R2, R8, R18: elections finish, and the in-sync set follows the members' speed.</summary>
 public sealed class ProgressScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.InSyncCandidatesOnly)]
-    internal void Two_members_that_are_outside_the_sets_of_their_own_views_elect(InjectedBugs bug)
+    public void Two_members_that_are_outside_the_sets_of_their_own_views_elect()
     {
-        var cluster = new LinkedCores(3, bug: bug) { CutOff = { 3 } };
+        var cluster = new LinkedCores(3) { CutOff = { 3 } };
         cluster.Until(() => cluster.InSync == "n1 n2");
 
         // The view that admits n3 and drops n2 reaches only n2.
@@ -24,34 +25,34 @@ public sealed class ProgressScriptsSpec
 
         cluster.CutOff.Add(1);
         cluster.StopHolding();
-        bug.Causes("a majority without a sequencer", !cluster.Reaches(() => cluster.InSync == "n2 n3", 20_000));
+        Script.Forbid("a majority without a sequencer", !cluster.Reaches(() => cluster.InSync == "n2 n3", 20_000));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RestNeverEnds)]
-    internal void Resting_followers_replace_a_lost_sequencer(InjectedBugs bug)
+    public void Resting_followers_replace_a_lost_sequencer()
     {
-        var cluster = new LinkedCores(3, change: o => o with { RestInterval = Ms(2000) }, bug: bug);
+        var cluster = new LinkedCores(3, change: o => o with { RestInterval = Ms(2000) });
         cluster.Until(() => cluster[2].Core.IsResting && cluster[3].Core.IsResting);
         cluster.CutOff.Add(1);
-        bug.Causes("a majority without a sequencer", !cluster.Reaches(() => cluster.InSync == "n2 n3", 20_000));
+        Script.Forbid("a majority without a sequencer", !cluster.Reaches(() => cluster.InSync == "n2 n3", 20_000));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.SlowMemberKept)]
-    internal void A_distant_follower_stops_delaying_writes(InjectedBugs bug)
+    public void A_distant_follower_stops_delaying_writes()
     {
-        var cluster = new LinkedCores(3, bug: bug) { Delay = (from, to) => from == 3 || to == 3 ? 40 : 0 };
+        var cluster = new LinkedCores(3) { Delay = (from, to) => from == 3 || to == 3 ? 40 : 0 };
         Assert.True(cluster.Put("k") >= 80);
         cluster.Wait(30_000);
-        bug.Causes("writes that wait for a slow member", cluster.Put("k") >= 80);
+        Script.Forbid("writes that wait for a slow member", cluster.Put("k") >= 80);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.SlowSequencerKept)]
-    internal void A_sequencer_that_keeps_pausing_hands_over(InjectedBugs bug)
+    public void A_sequencer_that_keeps_pausing_hands_over()
     {
-        var cluster = new LinkedCores(3, bug: bug);
+        var cluster = new LinkedCores(3);
         cluster.KeepWriting();
         var seen = cluster.Record(packet => packet.Message is Handover or Heartbeat { WantsSurvey: true });
         // Each pause is too short for an election.
@@ -60,7 +61,7 @@ public sealed class ProgressScriptsSpec
 
         var isReplaced = cluster.Reaches(() => cluster.InSync == "n2 n3", within: 30_000);
         Assert.Equal(isReplaced, seen.Any(packet => packet.Message is Handover { Slow: true }));
-        bug.Causes("a slow sequencer that stays", !isReplaced);
+        Script.Forbid("a slow sequencer that stays", !isReplaced);
     }
 
     [Fact]

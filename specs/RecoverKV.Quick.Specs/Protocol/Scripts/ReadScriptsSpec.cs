@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -7,49 +8,49 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R1, R5, R8: no replica answers a read from a state that the others have left behind.</summary>
 public sealed class ReadScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.NoWaitForLease, InjectedBugs.LeaseNeverEnds)]
-    internal void A_candidate_waits_out_a_lease_that_only_its_voter_knows(InjectedBugs bug)
+    public void A_candidate_waits_out_a_lease_that_only_its_voter_knows()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         cluster.TakeLease(1, grantor: 3);
         cluster.Sever(1);
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseForgottenInRestart)]
-    internal void A_lease_outlasts_a_restart_of_the_voter_that_granted_it(InjectedBugs bug)
+    public void A_lease_outlasts_a_restart_of_the_voter_that_granted_it()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         cluster.TakeLease(1, grantor: 3);
         cluster.RestartWith(3);
         cluster.Sever(1);
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseExceedsView)]
-    internal void No_lease_is_longer_than_a_restarted_voter_assumes(InjectedBugs bug)
+    public void No_lease_is_longer_than_a_restarted_voter_assumes()
     {
         var cluster = new LinkedCores(
-            3, change: o => o with { ShortLease = Ms(20_000), RestInterval = Ms(5000) }, bug: bug);
+            3, change: o => o with { ShortLease = Ms(20_000), RestInterval = Ms(5000) });
         cluster.TakeLease(1, grantor: 3);
         // The rest keeps n1 in service without echoes.
         cluster.Until(() => cluster[1].Core.IsResting);
         cluster.RestartWith(3);
         cluster.Sever(1);
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseGrantedAfterPromise)]
-    internal void A_voter_grants_no_lease_that_its_promise_did_not_list(InjectedBugs bug)
+    public void A_voter_grants_no_lease_that_its_promise_did_not_list()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         var views = cluster.Hold(packet => packet.Message is InstallView);
         cluster.Sever(1);
         cluster.Until(() => views.Count > 0);
@@ -61,27 +62,27 @@ public sealed class ReadScriptsSpec
 
         cluster.StopHolding();
         cluster.FailOver();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseOfEachNode)]
-    internal void Voters_with_a_shorter_setting_wait_out_the_lease_time_of_the_view(InjectedBugs bug)
+    public void Voters_with_a_shorter_setting_wait_out_the_lease_time_of_the_view()
     {
-        var cluster = new LinkedCores(3, lease: 3000, bug: bug);
+        var cluster = new LinkedCores(3, lease: 3000);
         foreach (var node in new[] { 2, 3 }) cluster.RestartWith(node, change: o => o with { Lease = Ms(1000) });
         Assert.True(cluster.HasReadLease(1));
         Assert.Equal(Ms(3000), cluster[2].Core.View.Lease);
 
         cluster.FailOver();
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseFromArrival)]
-    internal void Grants_that_arrive_after_their_view_has_ended_give_no_lease(InjectedBugs bug)
+    public void Grants_that_arrive_after_their_view_has_ended_give_no_lease()
     {
-        var cluster = Script.WithLeases(bug);
+        var cluster = Script.WithLeases();
         var grants = cluster.Hold(packet => packet.Message is ConfirmReply);
         cluster.BeginRead(3, "k");
         cluster.Until(() => grants.Count == 2);
@@ -89,14 +90,14 @@ public sealed class ReadScriptsSpec
         cluster.Put("without n3");
 
         grants.ForEach(cluster.Deliver);
-        bug.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.LeaseNeverEnds, InjectedBugs.NoWaitForLease)]
-    internal void The_short_lease_of_a_dropped_member_ends_before_the_next_commit(InjectedBugs bug)
+    public void The_short_lease_of_a_dropped_member_ends_before_the_next_commit()
     {
-        var cluster = new LinkedCores(3, change: o => LinkedCores.OfNode(o) with { ShortLease = Ms(500) }, bug: bug);
+        var cluster = new LinkedCores(3, change: o => LinkedCores.OfNode(o) with { ShortLease = Ms(500) });
         cluster.KeepWriting();
         cluster.Wait(10_000);
         Assert.True(cluster.Finds(3, "load"));
@@ -104,32 +105,32 @@ public sealed class ReadScriptsSpec
         cluster.CutOff.Add(3);
         cluster.Until(() => cluster[1].Core.PromisedEpoch > E(1));
         Assert.True(cluster.HasReadLease(3));
-        bug.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.MinorityGrantsLease)]
-    internal void A_partitioned_sequencer_alone_grants_no_lease(InjectedBugs bug)
+    public void A_partitioned_sequencer_alone_grants_no_lease()
     {
-        var cluster = Script.WithLeases(bug, members: 5);
+        var cluster = Script.WithLeases(members: 5);
         cluster.AskForLease(5, grantor: 1);
         cluster.Sever(5);
         cluster.Sever(1);
         cluster.UntilNextView();
-        bug.CausesStaleRead(cluster, 5);
+        cluster.ForbidStaleRead(5);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RemovedLeaseIgnored)]
-    internal void The_lease_of_a_removed_member_is_waited_out(InjectedBugs bug)
+    public void The_lease_of_a_removed_member_is_waited_out()
     {
-        var cluster = new LinkedCores(4, change: LinkedCores.OfNode, bug: bug);
+        var cluster = new LinkedCores(4, change: LinkedCores.OfNode);
         Assert.True(!cluster.Finds(4, "k") && cluster.HasReadLease(4));
         cluster.CutOff.Add(4);
         cluster.AskOnce(cluster.Request(MembershipAction.Remove, "n4"));
         cluster.UntilNextView();
         Assert.Equal("n1 n2 n3", cluster.Members);
-        bug.CausesStaleRead(cluster, 4);
+        cluster.ForbidStaleRead(4);
     }
 
     [Fact]
@@ -148,7 +149,7 @@ public sealed class ReadScriptsSpec
         cluster.CutOff.Add(3);
         held.ForEach(cluster.Deliver);
         cluster.StaysInView(500);
-        InjectedBugs.None.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
     [Fact]
@@ -159,27 +160,27 @@ public sealed class ReadScriptsSpec
         Assert.Equal((false, true), (cluster[1].Core.HasSequencer, cluster.HasReadLease(3)));
 
         cluster.UntilNextView();
-        InjectedBugs.None.CausesStaleRead(cluster, 3);
+        cluster.ForbidStaleRead(3);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RestCountsAsLease)]
-    internal void A_sequencer_that_is_deposed_while_it_rests_answers_no_read(InjectedBugs bug)
+    public void A_sequencer_that_is_deposed_while_it_rests_answers_no_read()
     {
-        var cluster = new LinkedCores(3, change: o => o with { RestInterval = Ms(5000) }, bug: bug);
+        var cluster = new LinkedCores(3, change: o => o with { RestInterval = Ms(5000) });
         cluster.Until(() => cluster[1].Core.IsResting && cluster[2].Core.IsResting);
         // The read wakes the followers.
         cluster.BeginRead(2, "k");
         cluster.FailOver();
         Assert.True(cluster[1].Core.IsResting);
-        bug.CausesStaleRead(cluster, 1);
+        cluster.ForbidStaleRead(1);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EarlierReadIndexUsed)]
-    internal void A_read_does_not_use_an_index_that_was_requested_before_it_arrived(InjectedBugs bug)
+    public void A_read_does_not_use_an_index_that_was_requested_before_it_arrived()
     {
-        var cluster = new LinkedCores(3, change: o => o with { HeartbeatInterval = Ms(200) }, bug: bug);
+        var cluster = new LinkedCores(3, change: o => o with { HeartbeatInterval = Ms(200) });
         cluster.MoveAway(3);
         cluster.Put("other");
         Assert.True(cluster.Finds(3, "other"));
@@ -193,6 +194,6 @@ public sealed class ReadScriptsSpec
         Assert.True(earlier() is { Status: ReadStatus.Done, Versions: [null] });
         cluster.StopHolding();
         cluster.Until(() => later() is { Status: ReadStatus.Done });
-        bug.Causes("a stale read", later() is { Versions: [null] });
+        Script.Forbid("a stale read", later() is { Versions: [null] });
     }
 }

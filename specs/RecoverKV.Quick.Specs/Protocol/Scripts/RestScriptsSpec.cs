@@ -2,6 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -108,17 +109,17 @@ public sealed class RestScriptsSpec
         _cluster.Until(() => _cluster.Responses<Effect.AnswerWatch>().Any(effect => effect.Answer.Changes.Count == 1));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RestsWhenCutOff)]
-    internal void A_watch_ends_as_soon_as_its_node_finds_itself_cut_off(InjectedBugs bug)
+    public void A_watch_ends_as_soon_as_its_node_finds_itself_cut_off()
     {
-        Start(bug);
+        Start();
         Watch(1);
         // A node takes longer to find that out than the last echo lasts.
         _cluster.Wait(1000);
         _cluster.CutOff.Add(1);
         _cluster.Wait(600);
-        bug.Causes("a watch that is left behind", _cluster[1].Core.WatchCount > 0);
+        Script.Forbid("a watch that is left behind", _cluster[1].Core.WatchCount > 0);
     }
 
     [Fact]
@@ -155,17 +156,17 @@ public sealed class RestScriptsSpec
         Assert.InRange(_cluster.Time - grantedAt, 30_000, 32_500);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RestNotCounted)]
-    internal void A_lease_expires_in_time_with_the_rare_ticks_of_a_rest(InjectedBugs bug)
+    public void A_lease_expires_in_time_with_the_rare_ticks_of_a_rest()
     {
-        Start(bug);
+        Start();
         Grant(10_000);
         Renew();
         _cluster.Ticks = node => !Rests || _cluster[node].Now >= _cluster[node].Core.RestEndsAt;
         MessagesAtRest(9900);
         Assert.True(HasLease);
-        bug.Causes("a late expiry", !_cluster.Reaches(() => !HasLease, 200));
+        Script.Forbid("a late expiry", !_cluster.Reaches(() => !HasLease, 200));
     }
 
     [Fact]
@@ -184,33 +185,33 @@ public sealed class RestScriptsSpec
         Assert.True(HasLease);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.KeepAliveNeverWakes)]
-    internal void A_forwarded_keep_alive_finds_a_hung_sequencer(InjectedBugs bug)
+    public void A_forwarded_keep_alive_finds_a_hung_sequencer()
     {
-        Start(bug);
+        Start();
         _cluster.Wait(1500);
         _cluster.IsPaused = node => node == 1;
         _cluster.Input(2, (core, now) => core.Forward(now, [new KeepAlive()]));
         Assert.True(Rests);
-        bug.Causes("a hung sequencer that stays", !_cluster.Reaches(() => _cluster.InSync == "n2 n3", 1500));
+        Script.Forbid("a hung sequencer that stays", !_cluster.Reaches(() => _cluster.InSync == "n2 n3", 1500));
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.StartNotAwaited)]
-    internal void Replicas_that_start_seconds_apart_hold_one_election(InjectedBugs bug)
+    public void Replicas_that_start_seconds_apart_hold_one_election()
     {
-        Start(bug);
+        Start();
         var (views, startsAt) = (_cluster.Views.Count, _cluster.Time + 5000);
         foreach (var node in _all) _cluster.RestartWith(node);
         _cluster.Hold(packet => _cluster.Time < startsAt && (packet.From == 1 || packet.To == 1));
         _cluster.Until(() => Rests, within: 10_000);
-        bug.Causes("a second election", _cluster.Views.Count > views + 1);
+        Script.Forbid("a second election", _cluster.Views.Count > views + 1);
     }
 
-    private void Start(InjectedBugs bug = InjectedBugs.None)
+    private void Start()
     {
-        _cluster = new LinkedCores(3, bug: bug, change: options => LinkedCores.OfNode(options) with
+        _cluster = new LinkedCores(3, change: options => LinkedCores.OfNode(options) with
         {
             RestInterval = Ms(2000),
             Liveness = new Liveness(this, options.Self.Node),

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -6,31 +7,31 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R1: candidates for the same epoch settle it without a timeout.</summary>
 public sealed class RivalScriptsSpec
 {
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RivalIgnored)]
-    internal void Of_two_rivals_the_better_ranked_wins_at_once(InjectedBugs bug) =>
-        AssertSettled(bug, WithoutTurns(3, bug), [2, 3], within: 80);
+    public void Of_two_rivals_the_better_ranked_wins_at_once() =>
+        AssertSettled(WithoutTurns(3), [2, 3], within: 80);
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RivalIgnored)]
-    internal void So_it_does_of_four(InjectedBugs bug) =>
-        AssertSettled(bug, WithoutTurns(5, bug), [2, 3, 4, 5], within: 80);
+    public void So_it_does_of_four() =>
+        AssertSettled(WithoutTurns(5), [2, 3, 4, 5], within: 80);
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.RivalIgnored)]
-    internal void Rivals_that_cannot_reach_each_other_learn_it_from_their_voters(InjectedBugs bug)
+    public void Rivals_that_cannot_reach_each_other_learn_it_from_their_voters()
     {
-        var cluster = WithoutTurns(5, bug);
+        var cluster = WithoutTurns(5);
         cluster.Hold(packet => packet is { From: 2 or 3, To: 2 or 3 } or { From: 4 or 5, Message: Canvass });
         // n4 is nearer to n2, and n5 to n3. The winner waits a moment for the promise of the other.
         cluster.Delay = (from, to) => from % 2 == to % 2 ? 10 : 20;
-        AssertSettled(bug, cluster, [2, 3], within: 400);
+        AssertSettled(cluster, [2, 3], within: 400);
     }
 
     [Fact]
     public void Unequal_links_and_disks_lead_to_no_timeout() => Assert.All(Enumerable.Range(1, 40), seed =>
     {
-        var (cluster, random) = (WithoutTurns(3 + seed % 2 * 2, InjectedBugs.None), new SplitMix64((ulong)seed));
+        var (cluster, random) = (WithoutTurns(3 + seed % 2 * 2), new SplitMix64((ulong)seed));
         int[] delays = [.. Enumerable.Range(0, 36).Select(_ => 10 * (int)(3 * random.NextUnit()))];
         (cluster.Delay, cluster.DiskDelay) = ((from, to) => delays[6 * from + to], node => delays[node]);
         cluster.Sever(1);
@@ -38,9 +39,9 @@ public sealed class RivalScriptsSpec
     });
 
     // All followers canvass at the same moment.
-    private static LinkedCores WithoutTurns(int members, InjectedBugs bug)
+    private static LinkedCores WithoutTurns(int members)
     {
-        var cluster = new LinkedCores(members, change: LinkedCores.OfNode, bug: bug);
+        var cluster = new LinkedCores(members, change: LinkedCores.OfNode);
         for (var node = 2; node <= members; node++)
             cluster.RestartWith(node, change: options => options with { ElectionRankDelay = TimeSpan.Zero });
         cluster.Wait(1000);
@@ -48,12 +49,12 @@ public sealed class RivalScriptsSpec
         return cluster;
     }
 
-    private static void AssertSettled(InjectedBugs bug, LinkedCores cluster, int[] rivals, int within)
+    private static void AssertSettled(LinkedCores cluster, int[] rivals, int within)
     {
         cluster.Sever(1);
         cluster.Until(() => rivals.All(n => cluster[n].Journal.Contains(new Promised(E(2), Node(n)))), within: 50);
         var isSettled = cluster.Reaches(() => cluster.Views.Count > 1, within);
-        bug.Causes("a split vote", !isSettled);
-        if (isSettled) Assert.Equal(2, cluster.Sequencer);
+        Script.Forbid("a split vote", !isSettled);
+        Assert.Equal(2, cluster.Sequencer);
     }
 }

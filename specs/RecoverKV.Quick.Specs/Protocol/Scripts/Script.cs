@@ -1,18 +1,20 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
 
 internal static class Script
 {
-    /// <summary>Asserts that the violation occurred if a bug is injected, and only then.</summary>
-    public static void Causes(this InjectedBugs bug, string violation, bool hasOccurred) => Assert.True(
-        hasOccurred == (bug != InjectedBugs.None),
-        hasOccurred ? $"{violation}, without an injected bug" : $"{bug} did not cause {violation}");
+    /// <summary>States the outcome of a script. Only this failure counts as finding an injected bug.</summary>
+    public static void Forbid(string violation, bool hasOccurred)
+    {
+        if (hasOccurred) throw new ViolationException("Script", violation);
+    }
 
     /// <summary>Nodes whose read leases outlast a quick election, and end before an echo does.</summary>
-    public static LinkedCores WithLeases(InjectedBugs bug, int members = 3) =>
-        new(members, change: options => LinkedCores.OfNode(options) with { ShortLease = Given.Ms(500) }, bug: bug);
+    public static LinkedCores WithLeases(int members = 3) =>
+        new(members, change: options => LinkedCores.OfNode(options) with { ShortLease = Given.Ms(500) });
 
     /// <summary>The node asks for a read lease, and only one member hears of it.</summary>
     public static void AskForLease(this LinkedCores cluster, int node, int grantor)
@@ -33,11 +35,11 @@ internal static class Script
     }
 
     /// <summary>Writes a new key, and then reads it at the node. A correct node finds it, refuses or waits.</summary>
-    public static void CausesStaleRead(this InjectedBugs bug, LinkedCores cluster, int node)
+    public static void ForbidStaleRead(this LinkedCores cluster, int node)
     {
         cluster.Put("latest");
         var response = cluster.BeginRead(node, "latest");
         cluster.Reaches(() => response() is not null, cluster.Patience);
-        bug.Causes("a stale read", response() is { Status: ReadStatus.Done, Versions: [null] });
+        Forbid("a stale read", response() is { Status: ReadStatus.Done, Versions: [null] });
     }
 }

@@ -1,22 +1,19 @@
 using System.Reflection;
-using RecoverKV.Actors.Protocol;
-using Xunit.Sdk;
+using RecoverKV.Simulation.Bugs;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
 
-/// <summary>Runs a theory without a bug and with each of these, and registers it as their script. The theory is an
-/// internal method that takes the bug. It asserts that its situation occurred, and calls <see cref="Script.Causes"/>.
-/// </summary>
+/// <summary>Registers a fact as the script of these bugs. It asserts that its situation occurred, and then calls
+/// <see cref="Script.Forbid"/>, which must fail with each of them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class ScriptOfAttribute(params InjectedBugs[] bugs) : DataAttribute
+internal sealed class ScriptOfAttribute(params InjectedBugs[] bugs) : Attribute
 {
-    public static IEnumerable<InjectedBugs> Registered => typeof(ScriptOfAttribute).Assembly.GetExportedTypes()
-        .SelectMany(type => type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic))
-        .Where(method => method.GetCustomAttribute<TheoryAttribute>() is { Skip: null })
-        .SelectMany(method => method.GetCustomAttribute<ScriptOfAttribute>()?.Bugs ?? []);
+    public static ILookup<InjectedBugs, MethodInfo> Scripts => typeof(ScriptOfAttribute).Assembly.GetExportedTypes()
+        .SelectMany(type => type.GetMethods())
+        .SelectMany(
+            method => method.GetCustomAttribute<ScriptOfAttribute>()?.Bugs ?? [], (method, bug) => (method, bug))
+        .Where(each => each.method.GetCustomAttribute<FactAttribute>() is { Skip: null })
+        .ToLookup(each => each.bug, each => each.method);
 
     public InjectedBugs[] Bugs => bugs;
-
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
-        bugs.Prepend(InjectedBugs.None).Select(bug => new object[] { bug });
 }

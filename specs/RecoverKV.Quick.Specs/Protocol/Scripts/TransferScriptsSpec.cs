@@ -2,6 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
@@ -24,23 +25,23 @@ public sealed class TransferScriptsSpec
 
     private bool IsSlowed => _cluster.Responses<Effect.AnswerWrite>().Count() <= _writes;
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.WritersNotSlowed)]
-    internal void A_receiver_that_is_slower_than_the_writers_catches_up(InjectedBugs bug)
+    public void A_receiver_that_is_slower_than_the_writers_catches_up()
     {
         foreach (var sender in Enumerable.Range(1, 2))
         {
-            Start(bug, sender);
+            Start(sender);
             while (_parts * Part < State + JournalBytes && JournalBytes < 2 * Limit) Run(100, Advance);
-            bug.Causes("a journal of twice its limit", JournalBytes >= 2 * Limit);
+            Script.Forbid("a journal of twice its limit", JournalBytes >= 2 * Limit);
         }
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.StalledReceiverSlows)]
-    internal void Writes_go_on_and_regain_their_speed_if_the_receiver_only_repeats_its_request(InjectedBugs bug)
+    public void Writes_go_on_and_regain_their_speed_if_the_receiver_only_repeats_its_request()
     {
-        StartSlowed(bug);
+        StartSlowed();
         for (var second = 0; second < 11; second++)
         {
             var before = JournalBytes;
@@ -48,7 +49,7 @@ public sealed class TransferScriptsSpec
             Assert.True(JournalBytes > before);
         }
 
-        bug.Causes("slow writes for nothing", IsSlowed);
+        Script.Forbid("slow writes for nothing", IsSlowed);
     }
 
     [Fact]
@@ -67,7 +68,7 @@ public sealed class TransferScriptsSpec
     [InlineData(true, true, false)]
     public void A_silent_receiver_is_given_up_unless_it_may_be_installing(bool hasAll, bool fetches, bool isHeld)
     {
-        Start(InjectedBugs.None);
+        Start();
         Advance();
         Sender.Core.RepairSource.Receivers.Sent(Node(4), Part, isLastPart: hasAll);
         if (fetches) Sender.Receive(4, new Fetch(_cluster.View.Epoch, 1, Range(1, 1)));
@@ -106,30 +107,30 @@ public sealed class TransferScriptsSpec
     [Fact]
     public void A_new_checkpoint_waits_briefly_for_a_peer_that_has_just_missed_the_old_one()
     {
-        Start(InjectedBugs.None);
+        Start();
         Sender.Core.Checkpoints.Saved(Sender.Core.Checkpoints.Begin()!);
         Advance();
         Assert.True(IsHeld);
         _cluster.Until(() => !IsHeld, 3100);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.EndedTransferHeld)]
-    internal void Nothing_is_held_for_a_receiver_that_has_caught_up_outside_the_in_sync_set(InjectedBugs bug)
+    public void Nothing_is_held_for_a_receiver_that_has_caught_up_outside_the_in_sync_set()
     {
-        StartSlowed(bug);
+        StartSlowed();
         _cluster.Hold(packet => packet is { From: 4, Message: HeartbeatAck or Appended _ });
         _cluster.CutOff.Clear();
         _cluster.Wait(5000);
         Assert.Equal(("n1 n2 n3", Sender.Core.Applied), (_cluster.InSync, _cluster[4].Core.Applied));
-        bug.Causes("a checkpoint that is kept for nobody", IsHeld);
+        Script.Forbid("a checkpoint that is kept for nobody", IsHeld);
     }
 
-    [Theory]
+    [Fact]
     [ScriptOf(InjectedBugs.SlowLinkFlooded)]
-    internal void Batches_do_not_pile_up_on_the_link_of_a_replica_outside_the_in_sync_set(InjectedBugs bug)
+    public void Batches_do_not_pile_up_on_the_link_of_a_replica_outside_the_in_sync_set()
     {
-        Start(bug);
+        Start();
         var isJammed = false;
         var sent = _cluster.Record(
             packet => packet is { To: 3, Message: Append _ },
@@ -142,25 +143,25 @@ public sealed class TransferScriptsSpec
         Run(6000, () => { });
         var writes = sent.Sum(packet => ((Append)packet.Message).Batch.Requests.Count);
         Assert.True(writes > 400);
-        bug.Causes("a queue without a bound", writes > 440);
+        Script.Forbid("a queue without a bound", writes > 440);
         isJammed = false;
         sent.Clear();
         Run(2000, () => { });
         Assert.NotEmpty(sent);
     }
 
-    private void Start(InjectedBugs bug, int sender = 2)
+    private void Start(int sender = 2)
     {
-        _cluster = new LinkedCores(3, waiting: 1, bug: bug) { CutOff = { 4 } };
+        _cluster = new LinkedCores(3, waiting: 1) { CutOff = { 4 } };
         _cluster.Ask(MembershipAction.Add, "n4");
         var open = WriteRequestCodec.Create(0, 1, 0, []);
         _cluster.Submit(open);
         (_sender, _session, _writes, _parts) = (sender, _cluster.ResponseTo(open).Uid, 0, 0);
     }
 
-    private void StartSlowed(InjectedBugs bug = InjectedBugs.None)
+    private void StartSlowed()
     {
-        Start(bug);
+        Start();
         Run(1000, Advance);
         Assert.True(Sender.Core.RepairSource.Receivers.AreUrgent && !IsSlowed);
         Run(1500, Advance);
