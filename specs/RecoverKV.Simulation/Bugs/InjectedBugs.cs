@@ -272,7 +272,7 @@ internal enum InjectedBugs
 
     /// <summary>R15: the read lease of a member that has been removed is not waited out.</summary>
     [Replace("Campaign", "_leases.Last(from)",
-        "_leases.Last((from) with { Members = [.. from.Members.Intersect(_members)] })")]
+        "_leases.Last(@from with { Members = [.. from.Members.Intersect(_members)] })")]
     RemovedLeaseIgnored,
 
     /// <summary>R15: a replica that replays its journal keeps the members of the oldest view in it.</summary>
