@@ -16,6 +16,7 @@ public sealed class InvalidSettingsException : NodeFailedException
     }
 
     /// <summary>What is wrong with the value of a key.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvalidSettingsException Of(string path, string found, string right) =>
         new($"{path} is {(found.Length == 0 ? "empty" : found)}: {right}.");
 

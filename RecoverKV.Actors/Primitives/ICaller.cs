@@ -3,6 +3,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Where an answer goes: a client's address, opaque to the protocol.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICaller
 {
     /// <summary>What it has waiting at the replica that it asks.</summary>
@@ -14,6 +15,7 @@ public interface ICaller
 
 /// <summary>What one client has waiting at a replica: of the room for all of them one takes three quarters at most.
 /// Kept by the core.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Share
 {
     /// <summary>R16: the client's principal. The host sets it before each of its requests.</summary>

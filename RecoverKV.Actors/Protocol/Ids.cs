@@ -2,6 +2,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Number of a view; grows with each view and fences off everything older. 0 is before the first
 /// view.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Epoch(long Value) : IComparable<Epoch>
 {
     /// <summary>Before the first view.</summary>
@@ -47,6 +48,7 @@ public readonly record struct NodeId(string Name)
 /// </summary>
 /// <param name="Node">The configured name.</param>
 /// <param name="Incarnation">Random id made together with the data folder.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MemberId(NodeId Node, Guid Incarnation)
 {
     /// <inheritdoc/>
@@ -54,6 +56,7 @@ public readonly record struct MemberId(NodeId Node, Guid Incarnation)
 }
 
 /// <summary>An inclusive range of uids.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct UidRange(Uid First, Uid Last)
 {
     /// <summary>How many uids.</summary>

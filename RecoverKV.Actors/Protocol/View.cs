@@ -2,6 +2,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>From <paramref name="FirstUid"/> on, entries bear <paramref name="Epoch"/>, until the next
 /// tenure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Tenure(Epoch Epoch, Uid FirstUid);
 
 /// <summary>
@@ -9,6 +10,7 @@ public readonly record struct Tenure(Epoch Epoch, Uid FirstUid);
 /// </summary>
 /// <remarks>Invariants: InSync is a subset of Members and a majority of them; the history ascends in both parts and
 /// ends with (Epoch, FirstUid).</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record View
 {
     /// <summary>Its number.</summary>

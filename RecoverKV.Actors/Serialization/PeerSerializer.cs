@@ -6,6 +6,7 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>The Akka serializer for messages between replicas; see <see cref="PeerCodec"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerSerializer : SerializerWithStringManifest
 {
     /// <summary>Called by Akka.</summary>

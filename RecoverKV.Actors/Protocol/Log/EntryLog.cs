@@ -10,6 +10,7 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 /// <remarks>Invariants: durable ⊆ held; every held uid from <see cref="MemoryFrom"/> on has its entry in memory; the
 /// index covers exactly the held uids.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EntryLog
 {
     private const int SegmentSize = 1024;

@@ -12,6 +12,7 @@ namespace RecoverKV.Actors.State;
 /// A session is opened by an entry, and the entry's uid is its id, so that a late copy of a request can never revive
 /// an evicted session (Ongaro, Consensus: Bridging Theory and Practice, §6.3).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SessionTable
 {
     /// <summary>The approximate memory used by a response, without previous versions.</summary>
