@@ -147,7 +147,7 @@ internal static class PeerMapping
         },
         "h" when Peer.HeartbeatAck.Parser.Parse(body) is var m => new HeartbeatAck(
             new Epoch(m.Epoch), m.Round, m.Run, new TimeSpan(m.Clock), new Uid(m.Contiguous), new Uid(m.Highest),
-            m.CutOff, m.TicksLate, (Lack)m.Lacks & (Lack.Memory | Lack.Disk | Lack.History),
+            m.CutOff, m.TicksLate, (Lack)m.Lacks & (Lack.Memory | Lack.Disk | Lacking.History),
             new DataMark(new Uid(m.MarkAt), (ulong)m.MarkDigest, m.MarkRound, (ulong)m.MarkSlice), m.Version)
         {
             LeadCost = new TimeSpan(m.LeadCost),

@@ -16,9 +16,13 @@ public enum Lack
 
     /// <summary>Its disk, according to its host.</summary>
     Disk = 2,
+}
 
+/// <summary>Further flags of <see cref="Lack"/>, which is public and must not grow.</summary>
+internal static class Lacking
+{
     /// <summary>Its node's memory for key history, which a compaction frees.</summary>
-    History = 4,
+    public const Lack History = (Lack)4;
 }
 
 /// <summary>An in-sync member that is out of space.</summary>
@@ -56,7 +60,7 @@ internal readonly record struct SpaceReport(
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
         (Usage.Memory >= MaxMemory ? Lack.Memory : Lack.None)
-        | (HasExcessHistory ? Lack.History : Lack.None)
+        | (HasExcessHistory ? Lacking.History : Lack.None)
         | (DiskFull is not null || Usage.Checkpoint >= MaxCheckpoint ? Lack.Disk : Lack.None);
 
     /// <summary>The response to a write that does not fit; null if it fits. It is Busy, which clients retry, if the
@@ -70,7 +74,7 @@ internal readonly record struct SpaceReport(
         if (Shortage(reserved + space, others) is null)
         {
             return Usage.History - HistoryBesideQuota > MaxMemory - Usage.Memory - reserved - space
-                || HasExcessHistory || Array.Exists(others, static other => other.Lacks.HasFlag(Lack.History))
+                || HasExcessHistory || Array.Exists(others, static other => other.Lacks.HasFlag(Lacking.History))
                 ? (WriteStatus.Busy, WaitsForHistory)
                 : null;
         }
@@ -98,7 +102,7 @@ internal readonly record struct SpaceReport(
     /// <summary>For the status of any other node: why it is full; null if it is not.</summary>
     public string? DescribeNode() =>
         DiskFull is not null ? $"its disk is full: {DiskFull}"
-        : (Lacks & ~Lack.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
+        : (Lacks & ~Lacking.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
         : null;
 
     private (Lack Lack, string Reason)? Shortage(long space, MemberShortage[] others) =>

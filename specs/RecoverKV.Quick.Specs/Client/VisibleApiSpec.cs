@@ -2,12 +2,14 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using RecoverKV.Actors;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Specs.Client;
 
-/// <summary>IntelliSense shows the types that applications use, and hides the wire types that are public only for
+/// <summary>IntelliSense shows the types that applications use, and hides those that are public only for
 /// compatibility.</summary>
 public sealed class VisibleApiSpec
 {
@@ -16,10 +18,11 @@ public sealed class VisibleApiSpec
 
     private static readonly Assembly Library = typeof(RecoverKvClient).Assembly;
     private static readonly Type[] PublicTypes = Library.GetExportedTypes();
+    private static readonly Type[] NodeTypes = typeof(RecoverKvNode).Assembly.GetExportedTypes();
 
     [Fact]
     public void No_visible_member_exposes_a_hidden_type() => Assert.Empty(
-        from type in PublicTypes
+        from type in PublicTypes.Concat(NodeTypes).Concat(typeof(RecoverKvServer).Assembly.GetExportedTypes())
         where !IsHidden(type)
         from exposed in ExposedBy(type)
         where IsHidden(exposed)
@@ -44,6 +47,23 @@ public sealed class VisibleApiSpec
     }
 
     [Fact]
+    public void The_actors_library_shows_only_the_node_with_its_settings_and_exceptions() => Assert.Equal(
+        "CheckpointSettings Durability GrpcSettings InvalidSettingsException Member NodeExit NodeFailedException "
+        + "NodeId NodeSettings QuotaSettings RecoverKvNode TlsSettings",
+        string.Join(' ', NodeTypes.Where(t => !IsHidden(t)).Select(t => t.Name).Order(StringComparer.Ordinal)));
+
+    // The gate's analyzers require a line for each public member, and refuse the removal of a released one.
+    [Fact]
+    public void The_public_API_of_the_actors_library_does_not_grow()
+    {
+        const int released = 1375;
+        var listed = Directory.GetFiles(Path.Combine(Repository.Root, "RecoverKV.Actors"), "PublicAPI.*.txt")
+            .SelectMany(File.ReadLines).Count(line => line is [not '#', ..]);
+
+        Assert.True(listed == released, $"Expected {released} public members, got {listed}. Make new ones internal.");
+    }
+
+    [Fact]
     public void The_public_documentation_cites_no_protocol_rules()
     {
         var publicNames = PublicTypes.SelectMany(type =>
@@ -63,13 +83,14 @@ public sealed class VisibleApiSpec
         [.. types.Select(t => t.FullName!).Order(StringComparer.Ordinal)];
 
     private static bool IsHidden(MemberInfo member) =>
-        member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never;
+        member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never
+        || member.DeclaringType is { } outer && IsHidden(outer);
 
-    /// <summary>The library's types among the base class, the nested types and the signatures of the visible
+    /// <summary>The libraries' types among the base class, the nested types and the signatures of the visible
     /// members.</summary>
     private static IEnumerable<Type> ExposedBy(Type type) => type.GetMembers(Declared).Where(m => !IsHidden(m))
         .SelectMany(SignatureOf).Append(type.BaseType ?? typeof(object)).SelectMany(Parts)
-        .Where(t => t.Assembly == Library && !t.IsGenericParameter).Distinct();
+        .Where(t => (t.Assembly == Library || NodeTypes.Contains(t)) && !t.IsGenericParameter).Distinct();
 
     private static IEnumerable<Type> SignatureOf(MemberInfo member) => member switch
     {
