@@ -23,7 +23,7 @@ public sealed partial class RecoverKvClient
     public async Task<SpaceInfo> CreateSpaceAsync(
         string name, SpaceOptions? options = null, SpaceAdministrator? administrator = null,
         CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewSpace(PoolAction.Create, name, options, administrator), cancellationToken)
+        (await SendAsync(new PoolCommand.Create(Checked(name), SetupOf(options, administrator)), cancellationToken)
             .ConfigureAwait(false)).Spaces![0];
 
     /// <summary>Creates a key space from a backup, and waits until a quorum of its replicas has the data.</summary>
@@ -38,22 +38,12 @@ public sealed partial class RecoverKvClient
     public async Task<SpaceInfo> RestoreSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
         SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
-        (await UploadAsync(
-            NewSpace(PoolAction.BeginRestore, name, options, administrator), backup, bumpRevision, cancellationToken)
+        (await UploadAsync(new(Checked(name), SetupOf(options, administrator)), backup, bumpRevision, cancellationToken)
             .ConfigureAwait(false)).Spaces![0];
-
-    /// <summary>The same in the place of an existing space, whose settings are the defaults. That stops serving at
-    /// once, and is deleted when the new one serves. If the restore fails, it serves again.</summary>
-    internal Task<PoolResult> ReplaceSpaceAsync(
-        string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
-        SpaceAdministrator? administrator = null, bool force = false, CancellationToken cancellation = default) =>
-        UploadAsync(
-            NewSpace(PoolAction.BeginReplace, name, options, administrator) with { IsForced = force }, backup,
-            bumpRevision, cancellation);
 
     /// <summary>Sends the command that begins a restore, then the backup, and finishes it.</summary>
     internal async Task<PoolResult> UploadAsync(
-        PoolCommand first, Stream backup, long bumpRevision, CancellationToken cancellationToken)
+        PoolCommand.BeginRestore first, Stream backup, long bumpRevision, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
@@ -65,39 +55,36 @@ public sealed partial class RecoverKvClient
             while (await backup.ReadAtLeastAsync(buffer, buffer.Length, false, cancellationToken).ConfigureAwait(false)
                 is > 0 and var count)
             {
-                var upload = Step(PoolAction.Upload) with { Data = buffer[..count], Offset = offset };
+                var upload = new PoolCommand.Upload(begin.Space, begin.SpaceId, offset, buffer[..count]);
                 await SendAsync(upload, cancellationToken).ConfigureAwait(false);
                 offset += count;
             }
 
-            var result = await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false);
+            var result = await SendAsync(new PoolCommand.FinishRestore(begin), cancellationToken).ConfigureAwait(false);
             return result with { Warnings = [.. (begun.Warnings ?? []).Union(result.Warnings ?? [])] };
         }
         catch
         {
-            // With its id, this deletes the space only while it is being created.
-            await ((Task)SendAsync(Step(PoolAction.Delete) with { Store = null }, CancellationToken.None))
+            await ((Task)SendAsync(new PoolCommand.Abandon(begin.Space, begin.SpaceId), CancellationToken.None))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
-
-        PoolCommand Step(PoolAction action) => begin with { Action = action, Token = Guid.NewGuid() };
     }
 
     /// <summary>All key spaces but the default one, ordered by name.</summary>
     public async Task<IReadOnlyList<SpaceInfo>> ListSpacesAsync(CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.List), cancellationToken).ConfigureAwait(false)).Spaces!;
+        (await SendAsync(new PoolCommand.List(), cancellationToken).ConfigureAwait(false)).Spaces!;
 
     /// <summary>One key space.</summary>
     /// <exception cref="SpaceException">It does not exist.</exception>
     public async Task<SpaceInfo> GetSpaceAsync(string name, CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.List, name), cancellationToken).ConfigureAwait(false)).Spaces![0];
+        (await SendAsync(new PoolCommand.List(Checked(name)), cancellationToken).ConfigureAwait(false)).Spaces![0];
 
     /// <summary>Changes the settings that are not null. Replicas are added or removed in the background.</summary>
     /// <exception cref="SpaceException">It was refused.</exception>
     public async Task<SpaceInfo> UpdateSpaceAsync(
         string name, SpaceOptions options, CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.Update, name) with { Options = options }, cancellationToken)
+        (await SendAsync(new PoolCommand.Update(Checked(name), options), cancellationToken)
             .ConfigureAwait(false)).Spaces![0];
 
     /// <summary>Begins to move a replica. The space is <see cref="SpaceState.Moving"/> until that is done.</summary>
@@ -108,7 +95,7 @@ public sealed partial class RecoverKvClient
     /// <exception cref="SpaceException">It was refused.</exception>
     public async Task<SpaceMove> MoveSpaceAsync(
         string name, string from, string? to = null, CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.Move, name) with { Node = from, To = to }, cancellationToken)
+        (await SendAsync(new PoolCommand.Move(Checked(name), from, to), cancellationToken)
             .ConfigureAwait(false)).Moves![0];
 
     /// <summary>Deletes a key space. The nodes keep its data for <c>recoverkv.keep-deleted</c>, so that
@@ -147,74 +134,69 @@ public sealed partial class RecoverKvClient
     public async Task<SpaceInfo> UndoSpaceAsync(
         string name, Guid? cluster = null, string? newName = null, CancellationToken cancellationToken = default)
     {
-        var command = NewSpace(PoolAction.Undo, name, null, null) with { Store = cluster?.ToString(), To = newName };
+        var command = new PoolCommand.Undo(Checked(name)) { Store = cluster?.ToString(), NewName = newName };
         return (await SendAsync(command, cancellationToken).ConfigureAwait(false)).Spaces![0];
     }
 
     /// <summary>The nodes of the pool, with the memory that they have for key spaces.</summary>
     public async Task<IReadOnlyList<PoolNodeInfo>> ListPoolNodesAsync(CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.List), cancellationToken).ConfigureAwait(false)).Nodes!;
+        (await SendAsync(new PoolCommand.List(), cancellationToken).ConfigureAwait(false)).Nodes!;
 
     /// <summary>Begins to move all replicas off a node, except that of the default space, and places no new ones there.
     /// A dry run only returns the moves.</summary>
     /// <exception cref="SpaceException">The other nodes cannot take them all.</exception>
     public async Task<IReadOnlyList<SpaceMove>> DrainNodeAsync(
         string node, bool dryRun = false, CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.Drain) with { Node = node, IsDryRun = dryRun }, cancellationToken)
+        (await SendAsync(new PoolCommand.Drain(node) { IsDryRun = dryRun }, cancellationToken)
             .ConfigureAwait(false)).Moves!;
 
     /// <summary>Allows new replicas on a drained node.</summary>
     public Task UndrainNodeAsync(string node, CancellationToken cancellationToken = default) =>
-        SendAsync(NewCommand(PoolAction.Undrain) with { Node = node }, cancellationToken);
+        SendAsync(new PoolCommand.Undrain(node), cancellationToken);
 
     /// <summary>Begins to spread the replicas evenly over zones and nodes. A dry run only returns the moves.</summary>
     public async Task<IReadOnlyList<SpaceMove>> RebalanceAsync(
         bool dryRun = false, CancellationToken cancellationToken = default) =>
-        (await SendAsync(NewCommand(PoolAction.Rebalance) with { IsDryRun = dryRun }, cancellationToken)
+        (await SendAsync(new PoolCommand.Rebalance { IsDryRun = dryRun }, cancellationToken)
             .ConfigureAwait(false)).Moves!;
 
     /// <summary>Sends a step of a backup to a node's replica of a space, with the rights of the pool's root.</summary>
     internal async Task<byte[]> RelayBackupAsync(
         string space, string node, byte[] request, CancellationToken cancellation = default) =>
-        (await SendAsync(NewCommand(PoolAction.Backup, space) with { Node = node, Data = request }, cancellation)
+        (await SendAsync(new PoolCommand.Backup(Checked(space), node, request), cancellation)
             .ConfigureAwait(false)).Data ?? [];
 
-    private static PoolCommand NewCommand(PoolAction action) => new(action, Guid.NewGuid());
-
-    private static PoolCommand NewCommand(PoolAction action, string name)
+    private static string Checked(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         return SpaceName.Check(name) is { } problem
             ? throw new SpaceException(SpaceError.Invalid, $"{problem}.")
-            : NewCommand(action) with { Space = name };
+            : name;
     }
 
-    private static PoolCommand NewDeletion(string name, string confirmation) => name == confirmation
-        ? NewCommand(PoolAction.Delete, name)
+    private static PoolCommand.Delete NewDeletion(string name, string confirmation) => name == confirmation
+        ? new(Checked(name))
         : throw new SpaceException(SpaceError.Invalid, "To delete a key space with all its data, repeat its name.");
 
-    internal static PoolCommand NewSpace(
-        PoolAction action, string name, SpaceOptions? options, SpaceAdministrator? administrator)
+    internal static PoolCommand.Choices SetupOf(SpaceOptions? options, SpaceAdministrator? administrator)
     {
-        if (administrator?.Password is { } given) RecoverKvClientOptions.CheckPassword(given);
-        return NewCommand(action, name) with
-        {
-            SpaceId = Guid.NewGuid(),
-            Options = options,
-            Administrator = administrator?.Name,
-            PasswordHash = administrator?.Password is { } password ? PasswordHash.Create(password) : null,
-        };
+        if (administrator?.Password is not { } password) return new(options, administrator?.Name);
+        RecoverKvClientOptions.CheckPassword(password);
+        return new(options, administrator.Name, PasswordHash.Create(password));
     }
 
-    /// <summary>Asks what a command would do.</summary>
-    internal Task<PoolResult> PlanAsync(PoolCommand command, CancellationToken cancellation) => SendAsync(
-        command with { Action = PoolAction.Plan, Planned = command.Action, Token = Guid.NewGuid() }, cancellation);
+    /// <summary>Sends the dry run of a command that may follow.</summary>
+    internal Task<PoolResult> PlanAsync(PoolCommand command, CancellationToken cancellation) =>
+        SendAsync(command with { IsDryRun = true, Token = Guid.NewGuid() }, cancellation);
 
     /// <summary>Sends any command about the pool.</summary>
     internal Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)
     {
         // A hash signs tokens, so it is as secret as its password.
-        if (command.PasswordHash is not null) _options.CheckPasswordTargets(Map.Table!.Called.Select(n => n.Where));
+        if (command is PoolCommand.Create { Setup.PasswordHash: not null }
+            or PoolCommand.BeginRestore { Setup.PasswordHash: not null }
+            or PoolCommand.FinishRestore { Begin.Setup.PasswordHash: not null })
+            _options.CheckPasswordTargets(Map.Table!.Called.Select(n => n.Where));
         return ClientCall.Run(
             () => new PoolRequests(Map, _core.PendingRequests, _clock, _options.Deadline)
                 .SendAsync(command, cancellation));

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Client.Connection;
 
@@ -10,7 +10,7 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
     internal async Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)
     {
         var attempts = new Attempts(map, requests, clock, Timing.WriteRetry);
-        var body = JsonSerializer.SerializeToUtf8Bytes(command, PoolJson.Default.PoolCommand);
+        var body = PoolWire.Encode(command);
         var (reason, wasSent) = ("the default space has no sequencer (leader)", false);
         long? lastTry = null;
         for (var end = End(); clock() < end; await attempts.PauseAsync(cancellation).ConfigureAwait(false))

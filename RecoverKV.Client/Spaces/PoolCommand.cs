@@ -5,107 +5,118 @@ using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Client;
 
-/// <summary>What a <see cref="PoolCommand"/> asks for. The numbers are part of the wire format.</summary>
-internal enum PoolAction
+/// <summary>A request about key spaces, to the sequencer of the default space. <see cref="PoolWire"/> encodes
+/// it.</summary>
+internal abstract record PoolCommand
 {
-    List = 0,
-    Create = 1,
-    Update = 2,
-    Move = 3,
-    Delete = 4,
-    Drain = 5,
-    Undrain = 6,
-    Rebalance = 7,
+    /// <summary>The same in each retry, so that the command takes effect once.</summary>
+    public Guid Token { get; init; } = Guid.NewGuid();
 
-    /// <summary>Reserves a space. <see cref="Upload"/> and <see cref="FinishRestore"/> follow.</summary>
-    BeginRestore = 8,
-    Upload = 9,
-    FinishRestore = 10,
-
-    /// <summary>Passes a step of a backup to one replica of a space.</summary>
-    Backup = 11,
-
-    /// <summary>Asks which spaces need some nodes.</summary>
-    CheckStop = 12,
-
-    /// <summary>Moves the replicas off nodes that are about to leave.</summary>
-    Vacate = 13,
-    Rescue = 14,
-    Adopt = 15,
-
-    /// <summary>As <see cref="BeginRestore"/>, in the place of an existing space.</summary>
-    BeginReplace = 16,
-    DeleteIfArchived = 17,
-
-    /// <summary>Brings a deleted or replaced store back.</summary>
-    Undo = 18,
-
-    /// <summary>Asks what <see cref="PoolCommand.Planned"/> would do, and is refused if that would be. A sequencer of
-    /// 0.4.0 ignores <see cref="PoolCommand.Store"/>, so this is also refused while a node runs that release.</summary>
-    Plan = 19,
-
-    /// <summary>Asks which copies of a store remain after its erasure, or would remain in a dry run.
-    /// <see cref="PoolCommand.Nodes"/> had its replicas.</summary>
-    FindCopies = 20,
-}
-
-/// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
-/// <param name="Action">What it asks for.</param>
-/// <param name="Token">The same in each retry, so that the command takes effect once.</param>
-/// <param name="Space">The name of a space.</param>
-internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space = null)
-{
-    /// <summary>The id of a space that is being created.</summary>
-    public Guid SpaceId { get; init; }
-
-    public SpaceOptions? Options { get; init; }
-
-    public string? Administrator { get; init; }
-
-    public byte[]? PasswordHash { get; init; }
-
-    /// <summary>The node to drain, or to move a replica from.</summary>
-    public string? Node { get; init; }
-
-    public string[]? Nodes { get; init; }
-
-    /// <summary>The node to move a replica to, or the new name of an orphaned space.</summary>
-    public string? To { get; init; }
-
-    /// <summary>Whether the operator vouches that the nodes which do not respond are switched off.</summary>
-    public bool IsForced { get; init; }
-
+    /// <summary>Whether it only says what it would do. It is refused as the real command would be.</summary>
     public bool IsDryRun { get; init; }
 
-    /// <summary>Whether vacated nodes get no new replicas until they have left the pool.</summary>
-    public bool IsLasting { get; init; }
+    /// <summary>Whether it changes nothing.</summary>
+    public bool IsQuery => IsDryRun || this is List or CheckStop or Backup or FindCopies;
 
-    /// <summary>The action to plan.</summary>
-    public PoolAction? Planned { get; init; }
+    /// <summary>Whether the store that it removes is not kept for an undo.</summary>
+    public bool IsErasure => this is Delete { Erases: true } or BeginRestore { Erases: true };
 
-    /// <summary>The <see cref="StoreInfo.Id"/> of the store that the name means, or its first characters.</summary>
-    public string? Store { get; init; }
+    /// <summary>Its name in the audit log and in a summary.</summary>
+    public string Verb => this switch
+    {
+        BeginRestore { Replaces: true } => "replace",
+        BeginRestore or FinishRestore => "restore",
+        Abandon => "delete",
+        _ => GetType().Name.ToLowerInvariant(),
+    };
 
-    /// <summary>For an undo, the only live store that may give way, or an empty id for none.</summary>
-    public Guid? Displaces { get; init; }
+    /// <summary>Asks for one space, or for the whole pool.</summary>
+    public sealed record List(string? Space = null) : PoolCommand;
 
-    /// <summary>Whether the deleted or replaced store is not kept.</summary>
-    public bool Erases { get; init; }
+    /// <summary>Asks which spaces need some nodes.</summary>
+    public sealed record CheckStop(string[] Nodes) : PoolCommand;
+
+    public sealed record Drain(string Node) : PoolCommand;
+
+    public sealed record Undrain(string Node) : PoolCommand;
+
+    /// <summary>Moves the replicas off nodes that are about to leave. If it is lasting, they get no new replicas until
+    /// they have left the pool.</summary>
+    public sealed record Vacate(string[] Nodes, bool IsLasting = false) : PoolCommand;
+
+    public sealed record Rebalance : PoolCommand;
+
+    public abstract record OnSpace(string Space) : PoolCommand
+    {
+        /// <summary>The <see cref="StoreInfo.Id"/> of the store that the name means, or its first characters.</summary>
+        public string? Store { get; init; }
+    }
+
+    /// <summary>Passes a step of a backup to one replica.</summary>
+    public sealed record Backup(string Space, string Node, byte[] Data) : OnSpace(Space);
+
+    /// <summary>Asks which copies of a store remain after its erasure, or would remain in a dry run.</summary>
+    public sealed record FindCopies(string Space, string[] Holders) : OnSpace(Space);
+
+    public sealed record Update(string Space, SpaceOptions? Options) : OnSpace(Space);
+
+    public sealed record Move(string Space, string From, string? To = null) : OnSpace(Space);
+
+    public sealed record Delete(string Space, bool Erases = false, bool IfArchived = false) : OnSpace(Space);
+
+    /// <summary>Makes a space with a new id.</summary>
+    public abstract record NewSpace(string Space) : OnSpace(Space)
+    {
+        public Guid SpaceId { get; init; } = Guid.NewGuid();
+    }
+
+    /// <summary>What the operator chooses for a space that is empty or comes from a backup.</summary>
+    public readonly record struct Choices(
+        SpaceOptions? Options, string? Administrator = null, byte[]? PasswordHash = null);
+
+    public sealed record Create(string Space, Choices Setup = default) : NewSpace(Space);
+
+    /// <summary>Reserves a space, which may replace the live one of its name. <see cref="Upload"/> follows, and then
+    /// <see cref="FinishRestore"/> or <see cref="Abandon"/>.</summary>
+    public sealed record BeginRestore(string Space, Choices Setup = default, bool Replaces = false) : NewSpace(Space)
+    {
+        /// <summary>Whether the operator vouches that the nodes which do not respond are switched off.</summary>
+        public bool IsForced { get; init; }
+
+        /// <summary>Whether the replaced store is not kept.</summary>
+        public bool Erases { get; init; }
+
+        public long Bump { get; init; }
+
+        /// <summary>The <see cref="StoreFigures.FileBytes"/> of the backup's data.</summary>
+        public long FileBytes { get; init; }
+    }
 
     /// <summary>A part of a backup, and its position in the file.</summary>
-    public byte[]? Data { get; init; }
+    public sealed record Upload(string Space, Guid SpaceId, long Offset, byte[] Data) : OnSpace(Space);
 
-    public long Offset { get; init; }
+    public sealed record FinishRestore(BeginRestore Begin) : OnSpace(Begin.Space);
 
-    public long Bump { get; init; }
+    /// <summary>Deletes a space only while it is being created.</summary>
+    public sealed record Abandon(string Space, Guid SpaceId) : OnSpace(Space);
 
-    /// <summary>For a restore, the <see cref="StoreFigures.FileBytes"/> of the backup's data.</summary>
-    public long FileBytes { get; init; }
+    /// <summary>Makes a space from the replicas of another store.</summary>
+    public abstract record Revive(string Space) : NewSpace(Space)
+    {
+        public string? NewName { get; init; }
 
-    /// <summary>Whether it changes nothing.</summary>
-    internal bool IsQuery => IsDryRun
-        || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop or PoolAction.Plan
-            or PoolAction.FindCopies;
+        public long Bump { get; init; }
+    }
+
+    public sealed record Rescue(string Space) : Revive(Space);
+
+    public sealed record Adopt(string Space) : Revive(Space);
+
+    /// <summary>Brings a deleted or replaced store back.</summary>
+    /// <param name="Space">Its name.</param>
+    /// <param name="IsForced">See <see cref="BeginRestore.IsForced"/>.</param>
+    /// <param name="Displaces">The only live store that may give way, or an empty id for none.</param>
+    public sealed record Undo(string Space, bool IsForced = false, Guid? Displaces = null) : Revive(Space);
 }
 
 /// <summary>The numbers are part of the wire format.</summary>
@@ -141,6 +152,9 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 
     public StorePlan? Plan { get; init; }
 
+    /// <summary>For an update, the nodes that the space is to have; null from a sequencer of 0.5.0.</summary>
+    public IReadOnlyList<string>? Target { get; init; }
+
     /// <summary>The stores that an undo can bring back: for a list all, and otherwise the one that the command has
     /// removed.</summary>
     public IReadOnlyList<StoreInfo>? Kept { get; init; }
@@ -170,6 +184,6 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(PoolCommand))]
+[JsonSerializable(typeof(PoolWire))]
 [JsonSerializable(typeof(PoolResult))]
 internal sealed partial class PoolJson : JsonSerializerContext;

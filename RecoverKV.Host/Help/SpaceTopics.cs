@@ -99,7 +99,7 @@ internal static class SpaceTopics
             The node gets no new replicas until `pool undrain`. Four spaces move at a time. It also works for a node
             that is down.
             """,
-            "recoverkv pool drain node1",
+            "recoverkv pool drain node1 --dry-run",
             "recoverkv pool drain node1 --yes"),
         "pool undrain" => new(
             """
@@ -110,7 +110,7 @@ internal static class SpaceTopics
             """
             Run it after adding a node. Four spaces move at a time.
             """,
-            "recoverkv pool rebalance",
+            "recoverkv pool rebalance --dry-run",
             "recoverkv pool rebalance --yes"),
         _ => null,
     };

@@ -24,7 +24,7 @@ internal sealed record PoolHistory(
     public static async Task<PoolHistory> AskAsync(RecoverKvClient client, CancellationToken cancellation)
     {
         // First, because it makes the controller of a restored pool write the keys.
-        var list = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), cancellation);
+        var list = await client.SendAsync(new PoolCommand.List(), cancellation);
         var cluster = (await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation)).Cluster;
         var prefix = $"{CatalogueKeys.PrefixOf(cluster).Split('/')[0]}/";
         var values = (await client.RangeAsync(KeyRange.Prefix(prefix), cancellation)).Items

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.PoolSimulation;
@@ -14,14 +15,14 @@ internal sealed class DataProperty(World world)
     private readonly Dictionary<Group, double> _released = [];
 
     /// <summary>A command as the operator has typed it, and the store that it was meant for.</summary>
-    public sealed record Intent(PoolCommand Command, Group? Meant, double ListedAt)
+    public sealed record Intent(PoolWire Command, Group? Meant, double ListedAt)
     {
         public double Until { get; private set; } = double.MaxValue;
 
         public void End(double now, bool isKnown) => Until = now + (isKnown ? 0 : 90);
     }
 
-    public Intent Announce(PoolCommand typed, Group? meant, double listedAt)
+    public Intent Announce(PoolWire typed, Group? meant, double listedAt)
     {
         _intents.Add(new Intent(typed, meant, listedAt));
         return _intents[^1];

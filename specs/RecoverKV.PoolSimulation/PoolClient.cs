@@ -11,12 +11,12 @@ internal sealed class PoolClient(World world)
 {
     private const double Deadline = 10, Longest = 150;
 
-    public PoolCommand New(PoolAction action, string? space = null) => new(action, world.Random.Guid(), space);
+    public PoolWire New(PoolAction action, string? space = null) => new(action, world.Random.Guid(), space);
 
-    public async Task<PoolResult?> SendAsync(PoolCommand command)
+    public async Task<PoolResult?> SendAsync(PoolWire command)
     {
         var (process, start) = (world.Faults.Client = new VirtualProcess(world.Loop), world.Now);
-        var json = JsonSerializer.SerializeToUtf8Bytes(command, PoolJson.Default.PoolCommand);
+        var json = JsonSerializer.SerializeToUtf8Bytes(command, PoolJson.Default.PoolWire);
         var isShown = command.Action != PoolAction.List;
         if (isShown)
             world.Trace(
@@ -49,7 +49,7 @@ internal sealed class PoolClient(World world)
     /// <summary>The steps of a restore or a replacement.</summary>
     /// <param name="begin">The first.</param>
     /// <param name="backup">Null for a damaged file.</param>
-    public async Task<PoolResult?> RestoreAsync(PoolCommand begin, StoreFigures? backup)
+    public async Task<PoolResult?> RestoreAsync(PoolWire begin, StoreFigures? backup)
     {
         var result = await SendAsync(begin);
         if (result?.Status != PoolStatus.Done) return result;
@@ -61,7 +61,7 @@ internal sealed class PoolClient(World world)
             await SendAsync(Step(PoolAction.Delete));
         return result;
 
-        PoolCommand Step(PoolAction action) => begin with { Action = action, Token = world.Random.Guid() };
+        PoolWire Step(PoolAction action) => begin with { Action = action, Token = world.Random.Guid() };
     }
 
     /// <summary>The part of <c>member remove</c> that concerns the key spaces.</summary>

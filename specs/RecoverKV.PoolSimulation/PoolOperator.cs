@@ -174,7 +174,7 @@ internal sealed class PoolOperator(World world)
         }
     }
 
-    private async Task<PoolResult?> SendAsync(PoolCommand command, StoreFigures? backup = null)
+    private async Task<PoolResult?> SendAsync(PoolWire command, StoreFigures? backup = null)
     {
         world.Promises.Sending(command);
         // Copying data takes long, but few steps.

@@ -34,7 +34,7 @@ internal sealed class PromiseProperty(World world)
         return false;
     }
 
-    public void Sending(PoolCommand command)
+    public void Sending(PoolWire command)
     {
         if (command.Action == PoolAction.Undrain) _cleared.Remove(command.Node!);
         if (command.Action == PoolAction.Update) _updates.Add(command.Token);
@@ -72,7 +72,7 @@ internal sealed class PromiseProperty(World world)
         }
     }
 
-    public void Done(PoolCommand command, PoolResult result)
+    public void Done(PoolWire command, PoolResult result)
     {
         if (command.Action == PoolAction.Drain) _cleared[command.Node!] = command.Action;
         if (command is { Action: PoolAction.Vacate, Nodes: [var node] } && world[node].IsReachable
@@ -95,7 +95,7 @@ internal sealed class PromiseProperty(World world)
     }
 
     /// <summary>Whether a repair must succeed unless a fault strikes.</summary>
-    public bool Owes(PoolCommand command, StoreInfo store, PoolResult list)
+    public bool Owes(PoolWire command, StoreInfo store, PoolResult list)
     {
         if (world.Find(store.Id) is not { CouldServe: true } group) return false;
         var namesakes = list.Spaces!.Where(space => space.Name == (command.To ?? store.Name)).ToList();
@@ -114,7 +114,7 @@ internal sealed class PromiseProperty(World world)
         };
     }
 
-    public void Claim(PoolCommand command, PoolResult? result, double listedAt)
+    public void Claim(PoolWire command, PoolResult? result, double listedAt)
     {
         if (world.DisturbedAt > listedAt - 8) return;
         world.Marks.Add($"{command.Action} owed");

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.PoolSimulation;
 
@@ -23,7 +24,7 @@ internal sealed class RevisionProperty(World world)
             world.Violate(Name, $"the log has no warning about {group}");
     }
 
-    public void Done(PoolCommand command, PoolResult result)
+    public void Done(PoolWire command, PoolResult result)
     {
         if (world.Groups.GetValueOrDefault(command.SpaceId) is { RepeatsRevisions: true } group
             && result.Warnings?.Any(Warns) != true)

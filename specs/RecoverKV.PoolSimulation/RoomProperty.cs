@@ -11,7 +11,7 @@ internal sealed class RoomProperty(World world)
     public const string Real = "only a shortage evicts", Helps = "an eviction helps", Undo = "an undo evicts nothing",
         Announced = "an eviction is announced";
 
-    private (PoolCommand Command, StorePlan? Plan, double Since)? _running;
+    private (PoolWire Command, StorePlan? Plan, double Since)? _running;
     private double _rearrangedAt;
 
     public void Committed(SpaceRecord? old, SpaceRecord space)
@@ -21,7 +21,7 @@ internal sealed class RoomProperty(World world)
     }
 
     /// <summary>Attributes evictions to a command, until the nodes have seen its outcome.</summary>
-    public async Task<PoolResult?> WatchAsync(PoolCommand command, StorePlan? plan, Task<PoolResult?> sending)
+    public async Task<PoolResult?> WatchAsync(PoolWire command, StorePlan? plan, Task<PoolResult?> sending)
     {
         _running = (command, plan, world.Now);
         var result = await sending;

@@ -51,8 +51,14 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         if (isDryRun && JsonOutput.IsRequested(parsed)) WriteJson(terminal);
         else foreach (var line in Lines()) (isDryRun ? terminal.Out : terminal.Error).WriteLine(line);
         Changes.Warnings.Print(terminal, Warnings);
-        if (isDryRun) terminal.Error.WriteLine($"{Failures.Prefix}this is a dry run; nothing was changed");
+        if (isDryRun) EndDryRun(terminal);
         return !isDryRun;
+    }
+
+    public static int EndDryRun(Terminal terminal)
+    {
+        terminal.Error.WriteLine($"{Failures.Prefix}this is a dry run; nothing was changed");
+        return ExitCode.Done;
     }
 
     private IEnumerable<string> Lines()

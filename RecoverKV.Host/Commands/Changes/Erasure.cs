@@ -19,13 +19,8 @@ internal static class Erasure
     private static async Task<IReadOnlyList<string>> FindAsync(
         PoolChange change, RecoverKvClient client, bool isDryRun, CancellationToken cancellation)
     {
-        if (change is not { Command.Erases: true, Plan.Removed: { } store }) return [];
-        var query = new PoolCommand(PoolAction.FindCopies, Guid.NewGuid(), store.Name)
-        {
-            Store = $"{store.Id}",
-            Nodes = store.Nodes,
-            IsDryRun = isDryRun,
-        };
+        if (change is not { Command.IsErasure: true, Plan.Removed: { } store }) return [];
+        var query = new PoolCommand.FindCopies(store.Name, store.Nodes) { Store = $"{store.Id}", IsDryRun = isDryRun };
         try
         {
             return (await client.SendAsync(query, cancellation)).Warnings ?? [];

@@ -6,7 +6,7 @@ namespace RecoverKV.Host.Commands.Changes;
 /// <summary>Asks at a terminal before kept data gives way to a command.</summary>
 internal static class EvictionGuard
 {
-    /// <summary>The <see cref="PoolCommand.FileBytes"/> of a backup. Its pages are full, and a replica's may be half
+    /// <summary>The <see cref="StoreFigures.FileBytes"/> of a backup. Its pages are full, and a replica's may be half
     /// empty.</summary>
     public static long FileBytesOf(string backup)
     {
@@ -45,7 +45,7 @@ internal static class EvictionGuard
         }
         catch (SpaceException)
         {
-            // The command gives its own refusal, and a pool of 0.4.0 makes no plans.
+            // The command gives its own refusal.
             return [];
         }
     }

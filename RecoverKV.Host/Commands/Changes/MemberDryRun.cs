@@ -61,8 +61,7 @@ internal static class MemberDryRun
         if (await leaving.SpacesAsync(cancellation) is not [_, ..] spaces) return new();
         var plan = replaces && (await leaving.RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)
             ? new PoolResult()
-            : await client.SendAsync(
-                new PoolCommand(PoolAction.Vacate, Guid.NewGuid()) { Nodes = [node], IsDryRun = true }, cancellation);
+            : await client.PlanAsync(new PoolCommand.Vacate([node]), cancellation);
         var left = string.Join(", ", spaces.Except((plan.Moves ?? []).Select(move => move.Space)));
         var warning = $"these key spaces would {(replaces ? "move afterwards" : "be short of replicas")}: {left}";
         return left is "" ? plan : plan with { Warnings = [.. plan.Warnings ?? [], warning] };

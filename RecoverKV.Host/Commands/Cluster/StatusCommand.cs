@@ -97,7 +97,7 @@ internal static class StatusCommand
         limit.CancelAfter(SpacesTimeout);
         try
         {
-            return await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), limit.Token);
+            return await client.SendAsync(new PoolCommand.List(), limit.Token);
         }
         catch (Exception e) when (e is RecoverKvException or OperationCanceledException)
         {

@@ -76,7 +76,7 @@ internal static class ImportCommand
                 "warning: the users are copied without passwords, and authentication is disabled unless the space "
                 + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
         await using var file = File.OpenRead(backup);
-        var command = change.Command with { FileBytes = EvictionGuard.FileBytesOf(backup) };
+        var command = change.RestoreOf(EvictionGuard.FileBytesOf(backup));
         var shown = await EvictionGuard.ConfirmAsync(terminal, client, command, cancellation);
         var result = await client.UploadAsync(command, file, copied.Bump, cancellation);
         Warnings.Print(terminal, result.Warnings?.Except(shown));

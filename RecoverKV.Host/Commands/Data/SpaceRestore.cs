@@ -34,12 +34,12 @@ internal sealed class SpaceRestore(
         var input = RestoreCommand.IsArchive(source)
             ? await FromArchiveAsync(pool, space.Name, temporary, cancellation)
             : await FromFileAsync(temporary, cancellation);
-        change = await PoolChange.PlanAsync(client, change.Command with { FileBytes = input.FileBytes }, cancellation);
+        change = await PoolChange.PlanAsync(client, change.RestoreOf(input.FileBytes), cancellation);
 
         var (id, added) = (input.Info.Cluster, BumpOf(input, change.Plan.Removed, pool.FiguresOf(space.Name)));
         var isForeign = space.Replaces && !pool.IsInLineage(space.Name, id);
         List<string> warnings = [.. change.Warnings];
-        if (added == 0 || input.Archived is null && !change.IsByPool) warnings.Add(RevisionBump.Warning(added));
+        if (added == 0) warnings.Add(RevisionBump.Warning(added));
         if (isForeign) warnings.Add($"the source is another store, and not a known predecessor of {space.Name}");
         change = change with { Warnings = warnings };
         var summary = change.Summary with { Source = new(pool.NameOf(id), id, input.Info.Totals.Keys, input.Origin) };
@@ -49,7 +49,7 @@ internal sealed class SpaceRestore(
         if (!IsConfirmed) await EvictionGuard.AskAsync(terminal, change.Plan, cancellation);
 
         await using var file = File.OpenRead(input.File);
-        var result = await client.UploadAsync(change.Command, file, added, cancellation);
+        var result = await client.UploadAsync(change.RestoreOf(input.FileBytes), file, added, cancellation);
         result = await change.AddCopiesAsync(result, client, cancellation);
         SpaceText.Print(terminal, parsed, change.Report(terminal, result));
         return ExitCode.Done;

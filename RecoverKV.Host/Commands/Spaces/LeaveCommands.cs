@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands.Spaces;
 
@@ -43,10 +44,12 @@ internal static class LeaveCommands
         var command = context.NewPoolCommand("vacate", description, parsed => async (client, end) =>
         {
             var leaving = new LeavingNodes(client, terminal, parsed.GetRequiredValue(nodes));
-            SpaceText.Print(terminal, parsed, await leaving.VacateAsync(isLasting: true, end));
-            return ExitCode.Done;
+            var isDryRun = ChangeSummary.IsDryRun(parsed);
+            var moves = await (isDryRun ? leaving.PlanAsync(end) : leaving.VacateAsync(isLasting: true, end));
+            SpaceText.Print(terminal, parsed, moves);
+            return isDryRun ? ChangeSummary.EndDryRun(terminal) : ExitCode.Done;
         });
-        return command.With(nodes);
+        return command.With(nodes, ChangeSummary.NewOption());
     }
 
     private static Argument<string[]> Nodes() =>

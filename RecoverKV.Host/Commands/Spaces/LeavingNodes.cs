@@ -11,7 +11,7 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     /// <summary>The spaces that need the nodes now.</summary>
     public async Task<IReadOnlyList<SpaceRisk>> RisksAsync(CancellationToken cancellation)
     {
-        var result = await client.SendAsync(New(PoolAction.CheckStop), cancellation);
+        var result = await client.SendAsync(new PoolCommand.CheckStop(nodes), cancellation);
         Warnings.Print(terminal, result.Warnings);
         return result.Risks ?? [];
     }
@@ -36,31 +36,27 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     /// <exception cref="SpaceException">A space would still need the nodes. Nothing has moved.</exception>
     public async Task<IReadOnlyList<SpaceMove>> VacateAsync(bool isLasting, CancellationToken cancellation)
     {
-        IReadOnlyList<SpaceMove> moves;
-        try
-        {
-            var shown = await ConfirmAsync(cancellation);
-            var result = await client.SendAsync(New(PoolAction.Vacate) with { IsLasting = isLasting }, cancellation);
-            Warnings.Print(terminal, result.Warnings?.Except(shown));
-            moves = result.Moves ?? [];
-        }
-        catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
-        {
-            if (await SpacesAsync(cancellation) is not [_, ..] spaces) return [];
-            throw new SpaceException(
-                e.Reason,
-                $"the sequencer runs an older release, so move the key spaces {string.Join(", ", spaces)} with "
-                + "`recoverkv pool drain`");
-        }
-
+        var shown = await ConfirmAsync(cancellation);
+        var result = await client.SendAsync(new PoolCommand.Vacate(nodes, isLasting), cancellation);
+        Warnings.Print(terminal, result.Warnings?.Except(shown));
         await new MoveWaiter(terminal).WaitAsync(
             client, space => space.Replicas.Any(replica => nodes.Contains(replica.Node)), cancellation);
-        if (await SpacesAsync(cancellation) is [_, ..] left)
-            terminal.Error.WriteLine(
-                $"{Failures.Prefix}warning: no other node can take the replicas on {string.Join(", ", nodes)}, so "
-                + $"these key spaces keep their quorum, but will be short of replicas: {string.Join(", ", left)}. "
-                + "Add a node, or use `recoverkv space set --replicas`");
-        return moves;
+        WarnOfStaying(await SpacesAsync(cancellation));
+        return result.Moves ?? [];
+    }
+
+    /// <summary>The dry run of <see cref="VacateAsync"/>.</summary>
+    public async Task<IReadOnlyList<SpaceMove>> PlanAsync(CancellationToken cancellation)
+    {
+        var plan = await client.PlanAsync(new PoolCommand.Vacate(nodes), cancellation);
+        var moved = plan.Moves!.ToLookup(move => move.Space, move => move.From);
+        Warnings.Print(terminal, plan.Warnings);
+        // A space that is already moving may be leaving the nodes.
+        WarnOfStaying((await client.ListSpacesAsync(cancellation))
+            .Where(space => space.State != SpaceState.Moving
+                && space.Replicas.Select(replica => replica.Node).Intersect(nodes).Except(moved[space.Name]).Any())
+            .Select(space => space.Name).ToList());
+        return plan.Moves!;
     }
 
     /// <summary>The same as a step of another command, if the nodes have replicas.</summary>
@@ -70,23 +66,21 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     {
         if (await SpacesAsync(cancellation) is []) return;
         await ConfirmAsync(cancellation);
-        try
-        {
-            if (onlyIfNeeded && (await RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)) return;
-            foreach (var (space, from, to) in await VacateAsync(isLasting: false, cancellation))
-                terminal.Error.WriteLine($"{Failures.Prefix}moved the key space {space} from {from} to {to}");
-        }
-        catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
-        {
-            terminal.Error.WriteLine(
-                $"{Failures.Prefix}warning: the sequencer runs an older release, and leaves the key spaces on "
-                + $"{string.Join(", ", nodes)}; run `recoverkv pool drain` before you stop the node");
-        }
+        if (onlyIfNeeded && (await RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)) return;
+        foreach (var (space, from, to) in await VacateAsync(isLasting: false, cancellation))
+            terminal.Error.WriteLine($"{Failures.Prefix}moved the key space {space} from {from} to {to}");
     }
 
     // Only before the first step, because the pool clears a replaced member by itself.
     private async Task<IReadOnlyList<string>> ConfirmAsync(CancellationToken cancellation) =>
-        _confirmed ??= await EvictionGuard.ConfirmAsync(terminal, client, New(PoolAction.Vacate), cancellation);
+        _confirmed ??= await EvictionGuard.ConfirmAsync(terminal, client, new PoolCommand.Vacate(nodes), cancellation);
 
-    private PoolCommand New(PoolAction action) => new(action, Guid.NewGuid()) { Nodes = nodes };
+    private void WarnOfStaying(List<string> spaces)
+    {
+        if (spaces.Count > 0)
+            terminal.Error.WriteLine(
+                $"{Failures.Prefix}warning: no other node can take the replicas on {string.Join(", ", nodes)}, so "
+                + $"these key spaces keep their quorum, but will be short of replicas: {string.Join(", ", spaces)}. "
+                + "Add a node, or use `recoverkv space set --replicas`");
+    }
 }

@@ -13,10 +13,10 @@ internal sealed class NewSpace(
     /// <summary>Whether it takes the place of an existing space of that name.</summary>
     public bool Replaces { get; init; }
 
-    /// <inheritdoc cref="PoolCommand.IsForced"/>
+    /// <inheritdoc cref="PoolCommand.BeginRestore.IsForced"/>
     public bool IsForced { get; init; }
 
-    /// <inheritdoc cref="PoolCommand.Erases"/>
+    /// <inheritdoc cref="PoolCommand.BeginRestore.Erases"/>
     public bool Erases { get; init; }
 
     public Task<RecoverKvClient> ConnectAsync(CancellationToken cancellation) =>
@@ -38,8 +38,7 @@ internal sealed class NewSpace(
                 : $"the key space {name} already exists; use --replace with `space restore`, or another name",
         };
         if (problem is not null) throw new CommandFailedException(problem);
-        var command = RecoverKvClient.NewSpace(
-            Replaces ? PoolAction.BeginReplace : PoolAction.BeginRestore, name, settings, administrator);
+        var command = new PoolCommand.BeginRestore(name, RecoverKvClient.SetupOf(settings, administrator), Replaces);
         return PoolChange.PlanAsync(
             client, command with { IsForced = IsForced, Erases = Erases }, cancellation, other?.Cluster ?? Guid.Empty);
     }

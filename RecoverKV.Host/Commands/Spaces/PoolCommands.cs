@@ -24,7 +24,7 @@ internal static class PoolCommands
     private static Command List(CommandContext context) =>
         context.NewPoolCommand("list", "List the nodes with their replicas and memory", parsed => async (client, end) =>
         {
-            var list = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), end);
+            var list = await client.SendAsync(new PoolCommand.List(), end);
             var overview = new StatusOverview((await client.GetStatusAsync(end)).Nodes);
             SpaceText.Print(context.Terminal, parsed, list.Nodes!, Health.Of(overview, list));
             return ExitCode.Done;
@@ -51,22 +51,19 @@ internal static class PoolCommands
         var apply = Arguments.Flag("--yes", "Carry the plan out. Without this option it is only shown.");
         var command = context.NewPoolCommand(name, description, parsed => async (client, end) =>
         {
-            var (drained, isDryRun) = (node is null ? null : parsed.GetRequiredValue(node), !parsed.GetValue(apply));
+            var drained = node is null ? null : parsed.GetRequiredValue(node);
             if (drained is null)
                 SpaceText.NoteDown(terminal, await client.ListPoolNodesAsync(end), "left out of the plan");
-            var request = new PoolCommand(drained is null ? PoolAction.Rebalance : PoolAction.Drain, Guid.NewGuid())
-            {
-                Node = drained,
-                IsDryRun = isDryRun,
-            };
+            PoolCommand request = drained is null ? new PoolCommand.Rebalance() : new PoolCommand.Drain(drained);
+            request = request with { IsDryRun = ChangeSummary.IsDryRun(parsed) || !parsed.GetValue(apply) };
             var moves = (await EvictionGuard.SendAsync(terminal, client, request, end)).Moves!;
             SpaceText.Print(terminal, parsed, moves);
             if ((await client.ReadViewAsync(Client.Contracts.ReadConsistency.Stale, end)).AllNodes
                 .Any(n => n.Node == drained))
                 terminal.Error.WriteLine(
                     $"{Failures.Prefix}{drained} also has a replica of the default space; see `member replace`");
-            if (!isDryRun)
-                return await waiting.WaitAsync(parsed, client, IsMoved, end);
+            if (ChangeSummary.IsDryRun(parsed)) return ChangeSummary.EndDryRun(terminal);
+            if (!request.IsDryRun) return await waiting.WaitAsync(parsed, client, IsMoved, end);
             if (moves.Count > 0 || drained is not null)
                 terminal.Error.WriteLine($"{Failures.Prefix}this is only the plan; add --yes to carry it out");
             return ExitCode.Done;
@@ -75,6 +72,6 @@ internal static class PoolCommands
                 moves.Any(move => move.Space == space.Name) || space.Replicas.Any(replica => replica.Node == drained);
         });
         if (node is not null) command.Add(node);
-        return command.With(apply, waiting.NoWait);
+        return command.With(apply, waiting.NoWait, ChangeSummary.NewOption());
     }
 }

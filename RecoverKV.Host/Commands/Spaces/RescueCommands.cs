@@ -21,8 +21,8 @@ internal static class RescueCommands
                 throw new UsageException(
                     $"this goes on without the replicas of {space} on nodes that are down; to go ahead, repeat its "
                     + "name after --confirm");
-            var request = New(PoolAction.Rescue, space, parsed.GetValue(rename), parsed.GetValue(cluster));
-            return Sending(context.Terminal, parsed, request with { Bump = bump.ValueOf(parsed) });
+            var request = new PoolCommand.Rescue(space) { Bump = bump.ValueOf(parsed) };
+            return Sending(context.Terminal, parsed, request, parsed.GetValue(rename), parsed.GetValue(cluster));
         });
         return command.With(name, confirm, cluster, rename, bump.Option, ChangeSummary.NewOption());
     }
@@ -38,10 +38,9 @@ internal static class RescueCommands
             "Add N to the revision and the uid. By default they continue above a space that is displaced.";
         var command = context.NewPoolCommand("undo", "Bring back a deleted or replaced key space", parsed =>
         {
-            var request = New(
-                PoolAction.Undo, parsed.GetRequiredValue(name), parsed.GetValue(rename), parsed.GetValue(cluster));
-            request = request with { Bump = bump.ValueOf(parsed), IsForced = parsed.GetValue(force) };
-            return Sending(context.Terminal, parsed, request);
+            var request = new PoolCommand.Undo(parsed.GetRequiredValue(name), parsed.GetValue(force));
+            request = request with { Bump = bump.ValueOf(parsed) };
+            return Sending(context.Terminal, parsed, request, parsed.GetValue(rename), parsed.GetValue(cluster));
         });
         return command.With(name, cluster, rename, force, bump.Option, ChangeSummary.NewOption());
     }
@@ -55,7 +54,7 @@ internal static class RescueCommands
             {
                 (null, null, null) => (client, end) => AdoptAllAsync(context.Terminal, parsed, client, end),
                 (null, var to, _) => throw new UsageException($"{(to is null ? cluster : rename).Name} requires NAME"),
-                var (only, to, id) => Sending(context.Terminal, parsed, New(PoolAction.Adopt, only, to, id)),
+                var (only, to, id) => Sending(context.Terminal, parsed, new PoolCommand.Adopt(only), to, id),
             });
         return command.With(name, cluster, rename, ChangeSummary.NewOption());
     }
@@ -73,7 +72,7 @@ internal static class RescueCommands
             {
                 // Which of several orphans gets the name is the operator's choice. Without an id, the pool lists them.
                 var id = named.ToList() is [var only] ? only : Guid.Empty;
-                var change = await PoolChange.PlanAsync(client, New(PoolAction.Adopt, name, null, null), end, id);
+                var change = await PoolChange.PlanAsync(client, new PoolCommand.Adopt(name), end, id);
                 await change.RunAsync(terminal, parsed, client, end);
             }
             catch (SpaceException e)
@@ -99,15 +98,13 @@ internal static class RescueCommands
     private static Option<string?> As() =>
         Arguments.Text("--as", "NAME", "Another name for an orphaned space, if its own is in use.");
 
-    private static PoolCommand New(PoolAction action, string space, string? rename, string? store) =>
-        new(action, Guid.NewGuid(), space) { SpaceId = Guid.NewGuid(), To = rename, Store = store };
-
-    private static StoreCall Sending(Terminal terminal, ParseResult parsed, PoolCommand command) =>
+    private static StoreCall Sending(
+        Terminal terminal, ParseResult parsed, PoolCommand.Revive command, string? newName, string? store) =>
         async (client, end) =>
         {
-            var change = await PoolChange.PlanAsync(client, command, end);
+            var change = await PoolChange.PlanAsync(client, command with { NewName = newName, Store = store }, end);
             if (await change.RunAsync(terminal, parsed, client, end) is not { } result) return ExitCode.Done;
-            if (command.Action == PoolAction.Adopt) SpaceText.Print(terminal, parsed, result.Spaces!);
+            if (command is PoolCommand.Adopt) SpaceText.Print(terminal, parsed, result.Spaces!);
             else SpaceText.Print(terminal, parsed, result);
             return ExitCode.Done;
         };

@@ -42,7 +42,8 @@ internal static class SpaceCommands
             var user = options.Administrator.Read(parsed, context.FreeInput);
             return async (client, end) =>
             {
-                var create = RecoverKvClient.NewSpace(PoolAction.Create, parsed.GetRequiredValue(name), settings, user);
+                var create =
+                    new PoolCommand.Create(parsed.GetRequiredValue(name), RecoverKvClient.SetupOf(settings, user));
                 var result = await EvictionGuard.SendAsync(context.Terminal, client, create, end);
                 SpaceText.Print(context.Terminal, parsed, result);
                 return ExitCode.Done;
@@ -58,7 +59,7 @@ internal static class SpaceCommands
         var deleted = Arguments.Flag("--deleted", "List the deleted and replaced stores that are kept for an undo.");
         var command = context.NewPoolCommand("list", "List the key spaces", parsed => async (client, cancellation) =>
         {
-            var result = await client.SendAsync(new PoolCommand(PoolAction.List, Guid.NewGuid()), cancellation);
+            var result = await client.SendAsync(new PoolCommand.List(), cancellation);
             var hidden = parsed.GetValue(deleted) ? "deleted or erased data" : "orphaned key spaces";
             SpaceText.NoteDown(context.Terminal, result.Nodes ?? [], $"not checked for {hidden}");
             if (parsed.GetValue(deleted))
@@ -94,17 +95,30 @@ internal static class SpaceCommands
         {
             if (options.All.All(option => parsed.GetValue(option) is null))
                 throw new UsageException($"expected one of {string.Join(", ", options.All.Select(o => o.Name))}");
-            var update = new PoolCommand(PoolAction.Update, Guid.NewGuid(), parsed.GetRequiredValue(name))
-            {
-                Options = options.Read(parsed),
-            };
+            var update = new PoolCommand.Update(parsed.GetRequiredValue(name), options.Read(parsed));
+            if (ChangeSummary.IsDryRun(parsed)) return Planning(context.Terminal, parsed, update);
             return Printing(context, parsed, async (client, end) =>
                 (await EvictionGuard.SendAsync(context.Terminal, client, update, end)).Spaces![0]);
         });
         command.Add(name);
         options = new SpaceSettingsOptions(command);
-        return command;
+        return command.With(ChangeSummary.NewOption());
     }
+
+    private static StoreCall Planning(Terminal terminal, ParseResult parsed, PoolCommand.Update update) =>
+        async (client, end) =>
+        {
+            var plan = await client.PlanAsync(update, end);
+            var before = string.Join(", ", plan.Spaces![0].Replicas.Select(replica => replica.Node));
+            var after = string.Join(", ", plan.Target ?? ["unknown (the sequencer runs an older release)"]);
+            new ChangeSummary("set", update.Space, null)
+            {
+                Details = [("nodes", $"{before} -> {after}")],
+                WriteDetails = plan.Target is { } nodes ? json => json.WriteStrings("nodes", nodes) : null,
+                Warnings = plan.Warnings ?? [],
+            }.Announce(terminal, parsed);
+            return ExitCode.Done;
+        };
 
     private static Command Move(CommandContext context)
     {
@@ -117,16 +131,17 @@ internal static class SpaceCommands
         });
         var command = context.NewPoolCommand("move", "Move a replica to another node", parsed => async (client, end) =>
         {
-            var move = new PoolCommand(PoolAction.Move, Guid.NewGuid(), parsed.GetRequiredValue(name))
+            var move = new PoolCommand.Move(parsed.GetRequiredValue(name), parsed.GetRequiredValue(from))
             {
-                Node = parsed.GetRequiredValue(from),
                 To = parsed.GetValue(to),
+                IsDryRun = ChangeSummary.IsDryRun(parsed),
             };
             var moves = (await EvictionGuard.SendAsync(context.Terminal, client, move, end)).Moves!;
             SpaceText.Print(context.Terminal, parsed, moves);
+            if (move.IsDryRun) return ChangeSummary.EndDryRun(context.Terminal);
             return await waiting.WaitAsync(parsed, client, space => space.Name == moves[0].Space, end);
         });
-        return command.With(name, from, to, waiting.NoWait);
+        return command.With(name, from, to, waiting.NoWait, ChangeSummary.NewOption());
     }
 
     private static Command Delete(CommandContext context)
@@ -141,11 +156,9 @@ internal static class SpaceCommands
             if (parsed.GetValue(confirm) != space && !ChangeSummary.IsDryRun(parsed))
                 throw new UsageException(
                     $"this deletes all data of {space}; to go ahead, repeat its name after --confirm");
-            var action = parsed.GetValue(strict) ? PoolAction.DeleteIfArchived : PoolAction.Delete;
-            var request = new PoolCommand(action, Guid.NewGuid(), space)
+            var request = new PoolCommand.Delete(space, parsed.GetValue(erase), IfArchived: parsed.GetValue(strict))
             {
                 Store = parsed.GetValue(cluster),
-                Erases = parsed.GetValue(erase),
             };
             return async (client, end) =>
             {

@@ -8,12 +8,12 @@ namespace RecoverKV.Server.Spaces.Control;
 /// Thread-safe.</summary>
 internal sealed class CopySearch(IPoolNode host, PoolController controller)
 {
-    public async Task<PoolResult> RunAsync(PoolCommand query)
+    public async Task<PoolResult> RunAsync(PoolCommand.FindCopies query)
     {
         var survey = await controller.EditAsync(
             _ => [], until: found => query.IsDryRun || new RemainingCopies(found, query).Unfinished is []);
         var copies = new RemainingCopies(survey, query);
-        var archived = await new SpaceCreation(host, controller).ListArchiveAsync(query.Space!);
+        var archived = await new SpaceCreation(host, controller).ListArchiveAsync(query.Space);
         var location = host.Settings.Archive?.Location.ToString();
         return new PoolResult { Warnings = [.. copies.OnNodes(), .. copies.InArchive(location, archived?.Keys)] };
     }

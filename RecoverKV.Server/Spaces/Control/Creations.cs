@@ -52,14 +52,13 @@ internal sealed class Creations(TimeProvider time)
                 .Where(space => space.Phase != SpacePhase.Open && !_running.Contains(space.Id)).ToList();
             foreach (var id in _idle.Keys.Except(idle.Select(space => space.Id)).ToList()) _idle.Remove(id);
             foreach (var space in idle) _idle.TryAdd(space.Id, time.GetTimestamp());
-            return [.. idle.Where(IsDue).Select(GiveUp).OfType<SpaceRecord>()];
+            return [.. idle.Where(IsDue).Select(GiveUp)];
         }
 
         // A node that is down may know that an uncertain space has opened, so its replicas stay as orphans.
-        SpaceRecord? GiveUp(SpaceRecord space) => survey.Catalogue.IsCertain(space) ? space.Delete()
-            : survey.OlderNode is null
-                ? space.Delete() with { Kept = new(space, StoreState.Orphaned, survey.Now, null) }
-            : null;
+        SpaceRecord GiveUp(SpaceRecord space) => survey.Catalogue.IsCertain(space)
+            ? space.Delete()
+            : space.Delete() with { Kept = new(space, StoreState.Orphaned, survey.Now, null) };
 
         bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
             ? space.Name == wantedName || time.GetElapsedTime(_idle[space.Id]) >= Founding

@@ -13,31 +13,27 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
 {
     private static readonly TimeSpan CountingTime = TimeSpan.FromSeconds(10);
 
-    public async Task<PoolResult> RunAsync(PoolCommand request)
+    public async Task<PoolResult> RunAsync(PoolCommand.OnSpace command)
     {
-        var action = request.Planned ?? PoolAction.Plan;
-        var deletes = action is PoolAction.Delete or PoolAction.DeleteIfArchived;
-        var command = request with { Action = action, SpaceId = deletes ? Guid.Empty : host.NewId() };
+        if (command is PoolCommand.NewSpace made) command = made with { SpaceId = host.NewId() };
         var survey = await controller.EditAsync(
-            _ => [], until: found => action != PoolAction.Rescue || !found.LacksLeader(command.Space));
-        if (survey.OlderNode is { } older) throw CatalogueEditor.NotUpgraded(older);
-        if (action is PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo)
+            _ => [], until: found => command is not PoolCommand.Rescue || !found.LacksLeader(command.Space));
+        if (command is PoolCommand.Revive revive)
         {
-            var revival = Revival.Begin(survey, command);
+            var revival = Revival.Begin(survey, revive);
             var (source, displaced) = (await CountAsync(survey, revival.Source), revival.Displaced?.Info);
-            var (space, disk) = (revival with { Source = revival.Source with { Info = source } }).Plan(survey, command);
+            var (space, disk) = (revival with { Source = revival.Source with { Info = source } }).Plan(survey, revive);
             return Result(new(displaced, source, displaced is null ? null : survey.KeptUntil), disk, space.Warnings);
         }
 
         var changes = new CatalogueEditor(survey, command).Edit();
         var record = changes.OfType<SpaceRecord>().FirstOrDefault();
-        var removed = deletes || action == PoolAction.BeginReplace
+        var removed = command is PoolCommand.Delete or PoolCommand.BeginRestore { Replaces: true }
             ? await CountAsync(survey, NamedStore.Resolve(survey, command))
             : null;
-        var until = deletes ? record?.Kept?.Until : removed is null || command.Erases ? null : survey.KeptUntil;
-        // An open space still has the warnings of its creation.
-        var notes = record?.Phase == SpacePhase.Open ? null : record?.Warnings;
-        return Result(new(removed, null, until), DiskForecast.Of(survey, command, changes), notes);
+        var until = command is PoolCommand.Delete ? record?.Kept?.Until
+            : removed is null || command.IsErasure ? null : survey.KeptUntil;
+        return Result(new(removed, null, until), DiskForecast.Of(survey, command, changes), record?.Warnings);
     }
 
     private static PoolResult Result(StorePlan plan, DiskForecast disk, string[]? warnings)
@@ -56,7 +52,7 @@ internal sealed class DryRun(IPoolNode host, PoolController controller)
     {
         if (store is not { Info.Figures: null, Stopped: { IsRunning: false } orphan, Space.Quota: > 0 }
             || orphan.Holders.Select(name => survey.Nodes[name])
-                .FirstOrDefault(holder => holder.Report!.Free is { } free && free.Memory >= store.Space.Cost
+                .FirstOrDefault(holder => holder.Report!.Free is var free && free.Memory >= store.Space.Cost
                     && free.Surplus >= SpaceDisk.For(store.Space.Quota)) is not { } node)
             return store.Info;
         var response = await host.CallAsync(

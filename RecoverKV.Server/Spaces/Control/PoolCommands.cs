@@ -1,8 +1,9 @@
-using System.Text.Json;
+using System.Diagnostics;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -25,7 +26,16 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
     public async Task<PoolResult> HandleAsync(ReadOnlyMemory<byte> json, Principal principal, string origin)
     {
         if (await host.Root.AuthorizeAsync(principal, origin) is { } refusal) return refusal;
-        if (Parse(json) is not { } command) return new PoolResult(PoolStatus.Refused, "the command is malformed");
+        PoolCommand command;
+        try
+        {
+            command = PoolWire.Decode(json.Span);
+        }
+        catch (SpaceException e)
+        {
+            return new PoolResult(PoolStatus.Refused, e.Message) { Error = e.Reason };
+        }
+
         if (Start(command, principal) is not { } running)
             return new PoolResult(PoolStatus.Pending, "too many commands are running");
         await ((Task)running.WaitAsync(ReplyWithin, host.Time)).ConfigureAwait(IPoolNode.Quietly);
@@ -37,21 +47,6 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         }
 
         return result;
-    }
-
-    private static PoolCommand? Parse(ReadOnlyMemory<byte> json)
-    {
-        try
-        {
-            var command = JsonSerializer.Deserialize(json.Span, PoolJson.Default.PoolCommand);
-            return command is { Offset: >= 0, Bump: >= 0, FileBytes: >= 0 } && command.Token != Guid.Empty
-                ? command
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
     }
 
     private Task<PoolResult>? Start(PoolCommand command, Principal principal)
@@ -69,25 +64,8 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
     {
         try
         {
-            var result = command.Action switch
-            {
-                PoolAction.List => List(await controller.EditAsync(_ => []), command),
-                PoolAction.Backup => await RelayBackupAsync(command),
-                PoolAction.CheckStop => await CheckStopAsync(command),
-                PoolAction.FindCopies => await new CopySearch(host, controller).RunAsync(command),
-                PoolAction.Plan => await new DryRun(host, controller).RunAsync(command),
-                PoolAction.Rescue or PoolAction.Adopt or PoolAction.Undo => await rescue.RunAsync(command),
-                PoolAction.Delete or PoolAction.DeleteIfArchived =>
-                    await new SpaceDeletion(host, controller).RunAsync(command),
-                PoolAction.Upload =>
-                    await controller.Creations.RunAsync(command.SpaceId, () => _creation.UploadAsync(command)),
-                PoolAction.Create or PoolAction.BeginRestore or PoolAction.BeginReplace or PoolAction.FinishRestore =>
-                    await controller.Creations.RunAsync(
-                        command.SpaceId, () => _creation.CreateAsync(command, principal)),
-                _ => await EditAsync(command),
-            };
-            if (!command.IsQuery && command.Action is not (PoolAction.Upload or PoolAction.BeginRestore))
-                host.Root.Audit(principal, LogSanitizer.Clean(Describe(command), 200));
+            var result = await DispatchAsync(command, principal);
+            if (AuditText(command) is { } text) host.Root.Audit(principal, LogSanitizer.Clean(text, 200));
             return result;
         }
         catch (SpaceException e)
@@ -103,48 +81,67 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         {
             if (e is not (RecoverKvException or OperationCanceledException or ObjectDisposedException or IOException
                 or TimeoutException))
-                errors.Report($"the pool command {command.Action}", e);
+                errors.Report($"the pool command {command.Verb}", e);
             return new PoolResult(PoolStatus.Retry, e.Message);
         }
     }
 
-    private static string Describe(PoolCommand command) => command.Action switch
+    private Task<PoolResult> DispatchAsync(PoolCommand command, Principal principal) => command switch
     {
-        PoolAction.FinishRestore => "restore",
-        PoolAction.BeginReplace => "replace",
-        PoolAction.Delete or PoolAction.DeleteIfArchived => command.Erases ? "erase" : "delete",
-        var action => action.ToString().ToLowerInvariant(),
-    } + (command.Space is { } space
-        ? $" the key space {space}"
-        : $" {command.Node ?? string.Join(", ", command.Nodes ?? ["the pool"])}");
+        PoolCommand.List list => ListAsync(list),
+        PoolCommand.CheckStop check => CheckStopAsync(check),
+        PoolCommand.Backup backup => RelayBackupAsync(backup),
+        PoolCommand.FindCopies find => new CopySearch(host, controller).RunAsync(find),
+        PoolCommand.Update update => UpdateAsync(update),
+        PoolCommand.Vacate vacate => VacateAsync(vacate),
+        PoolCommand.Drain or PoolCommand.Undrain => DrainAsync(command),
+        PoolCommand.Move or PoolCommand.Rebalance or PoolCommand.Abandon => EditAsync(command),
+        // The handlers below take several steps, and never see a dry run.
+        PoolCommand.OnSpace { IsDryRun: true } planned => new DryRun(host, controller).RunAsync(planned),
+        PoolCommand.Delete delete => new SpaceDeletion(host, controller).RunAsync(delete),
+        PoolCommand.Create create => _creation.CreateAsync(create, principal),
+        PoolCommand.BeginRestore begin => _creation.BeginRestoreAsync(begin),
+        PoolCommand.Upload upload => _creation.UploadAsync(upload),
+        PoolCommand.FinishRestore finish => _creation.FinishRestoreAsync(finish.Begin, principal),
+        PoolCommand.Revive revive => rescue.RunAsync(revive),
+        _ => throw new UnreachableException(),
+    };
 
-    private static PoolResult List(PoolSurvey survey, PoolCommand command)
+    private static string? AuditText(PoolCommand command) => command switch
     {
+        { IsQuery: true } or PoolCommand.Upload or PoolCommand.BeginRestore { Replaces: false } => null,
+        PoolCommand.Delete { Erases: true } erase => $"erase the key space {erase.Space}",
+        PoolCommand.OnSpace named => $"{command.Verb} the key space {named.Space}",
+        PoolCommand.Drain drain => $"drain {drain.Node}",
+        PoolCommand.Undrain undrain => $"undrain {undrain.Node}",
+        PoolCommand.Vacate vacate => $"vacate {string.Join(", ", vacate.Nodes)}",
+        _ => $"{command.Verb} the pool",
+    };
+
+    private static SpaceInfo Describe(PoolSurvey survey, string name) =>
+        survey.DescribeAll().Find(space => space.Name == name)
+        ?? survey.Describe(CatalogueEditor.Find(survey.Catalogue, name));
+
+    private async Task<PoolResult> ListAsync(PoolCommand.List command)
+    {
+        var survey = await controller.EditAsync(_ => []);
+        if (command.Space is { } name) return new PoolResult { Spaces = [Describe(survey, name)] };
         var spaces = survey.DescribeAll();
-        return command.Space is null
-            ? new PoolResult
-            {
-                Spaces = spaces,
-                Nodes = survey.DescribeNodes(),
-                Faults = SurveyFaults.Of(survey, spaces),
-                Kept = survey.DescribeKept(_ => true),
-            }
-            : new PoolResult
-            {
-                Spaces =
-                [
-                    spaces.Find(space => space.Name == command.Space)
-                    ?? survey.Describe(CatalogueEditor.Find(survey.Catalogue, command)),
-                ],
-            };
+        return new PoolResult
+        {
+            Spaces = spaces,
+            Nodes = survey.DescribeNodes(),
+            Faults = SurveyFaults.Of(survey, spaces),
+            Kept = survey.DescribeKept(_ => true),
+        };
     }
 
-    private async Task<PoolResult> CheckStopAsync(PoolCommand command)
+    private async Task<PoolResult> CheckStopAsync(PoolCommand.CheckStop command)
     {
         List<SpaceRisk> risks = [];
         var survey = await controller.EditAsync(
             _ => [],
-            until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
+            until: found => (risks = Impact.OfStopping(found, CatalogueEditor.Known(found, command.Nodes))) is []);
         var others = survey.Catalogue.Spaces.Keys.Where(survey.LacksLeader).Except(risks.Select(r => r.Space)).ToList();
         return new PoolResult
         {
@@ -154,37 +151,54 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         };
     }
 
-    private async Task<PoolResult> RelayBackupAsync(PoolCommand command)
+    private async Task<PoolResult> RelayBackupAsync(PoolCommand.Backup command)
     {
-        var space = CatalogueEditor.Find(host.Catalogue.Current, command);
+        var space = CatalogueEditor.Find(host.Catalogue.Current, command.Space);
         if (!space.Hosts.Contains(command.Node))
             throw new SpaceException(SpaceError.Unavailable, $"that node has no replica of {space.Name}");
         var response = await host.CallAsync(
-            host.Catalogue.Find(command.Node!)!, new NodeCall.Backup(space.Id, command.Data ?? []),
+            host.Catalogue.Find(command.Node)!, new NodeCall.Backup(space.Id, command.Data),
             TimeSpan.FromSeconds(30), controller.Stopping);
         return new PoolResult { Data = response.OrThrow().Data };
     }
 
-    private async Task<PoolResult> EditAsync(PoolCommand command)
+    private Task<PoolResult> UpdateAsync(PoolCommand.Update command) =>
+        EditAsync(command, (result, after) => result with { Spaces = [Describe(after, command.Space)] });
+
+    private async Task<PoolResult> DrainAsync(PoolCommand command)
     {
-        List<SpaceMove> moves = [];
-        List<string> warnings = [];
-        if (command.Action is PoolAction.Drain or PoolAction.Undrain) await _creation.CheckUpgradedAsync();
+        await _creation.CheckUpgradedAsync();
+        return await EditAsync(command);
+    }
+
+    private Task<PoolResult> VacateAsync(PoolCommand.Vacate command) => EditAsync(command, (result, after) =>
+    {
+        var kept = string.Join(", ", after.Kept.Where(store => store.Holders.Intersect(command.Nodes).Any())
+            .Select(store => store.Space.Name).Distinct().Take(20));
+        var warning = $"deleted data does not move, so an undo may need these nodes: {kept}";
+        return kept.Length == 0 ? result : result with { Warnings = [.. result.Warnings!, warning] };
+    }, until: found => new CatalogueEditor(found, command).PlanVacating(command.Nodes) is []);
+
+    // For a command that is one edit of the catalogue. Its dry run only leaves out the commit.
+    private async Task<PoolResult> EditAsync(
+        PoolCommand command, Func<PoolResult, PoolSurvey, PoolResult>? complete = null,
+        Func<PoolSurvey, bool>? until = null)
+    {
+        var result = new PoolResult();
         var after = await controller.EditAsync(survey =>
         {
             var editor = new CatalogueEditor(survey, command);
             var changes = editor.Edit();
-            moves = editor.Moves;
-            warnings.AddRange(DiskForecast.Of(survey, command, changes).Warnings);
+            var disk = DiskForecast.Of(survey, command, changes);
+            result = new PoolResult
+            {
+                Moves = editor.Moves,
+                Target = changes is [SpaceRecord only] ? only.Target : null,
+                Plan = command.IsDryRun ? new(null, null, null) { Evicted = disk.Evicted } : null,
+                Warnings = disk.Warnings,
+            };
             return command.IsDryRun ? [] : changes;
-        }, until: found =>
-            command.Action != PoolAction.Vacate || new CatalogueEditor(found, command).PlanVacating() is []);
-        if (command.Action == PoolAction.Update) return List(after, command) with { Warnings = warnings };
-        var kept = after.Kept.Where(store => store.Holders.Intersect(command.Nodes ?? []).Any())
-            .Select(store => store.Space.Name).Distinct().ToList();
-        if (kept.Count > 0)
-            warnings.Add(
-                $"deleted data does not move, so an undo may need these nodes: {string.Join(", ", kept.Take(20))}");
-        return new PoolResult { Moves = moves, Warnings = warnings };
+        }, until: until);
+        return complete?.Invoke(result, after) ?? result;
     }
 }

@@ -33,46 +33,68 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
         }
     }
 
-    public SpaceRecord NewSpace(PoolCommand command) =>
-        host.Catalogue.Current.ById.GetValueOrDefault(command.SpaceId) is { Phase: not SpacePhase.Deleted } space
+    public SpaceRecord NewSpace(Guid id) =>
+        host.Catalogue.Current.ById.GetValueOrDefault(id) is { Phase: not SpacePhase.Deleted } space
             ? space
             : throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
 
     private Task<NodeResponse> CallFirstAsync(SpaceRecord space, NodeCall call, TimeSpan timeout) =>
         host.CallAsync(host.Catalogue.Find(space.Nodes[0])!, call, NodeCalls.RecordTime + timeout, controller.Stopping);
 
-    public async Task<PoolResult> UploadAsync(PoolCommand command)
+    public Task<PoolResult> CreateAsync(PoolCommand.Create command, Principal principal) =>
+        StepAsync(command, command.Setup, async () =>
+        {
+            await ReserveAsync(command);
+            return await OpenAsync(PrepareOf(command.SpaceId, command.Setup, principal), (_, _) => []);
+        });
+
+    public Task<PoolResult> BeginRestoreAsync(PoolCommand.BeginRestore command) =>
+        StepAsync(command, command.Setup, () => ReserveAsync(command));
+
+    public Task<PoolResult> UploadAsync(PoolCommand.Upload command) =>
+        controller.Creations.RunAsync(command.SpaceId, async () =>
+        {
+            var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data);
+            (await CallFirstAsync(NewSpace(command.SpaceId), upload, TimeSpan.FromSeconds(30))).OrThrow();
+            return new PoolResult();
+        });
+
+    public Task<PoolResult> FinishRestoreAsync(PoolCommand.BeginRestore begun, Principal principal) =>
+        StepAsync(begun, begun.Setup, async () =>
+        {
+            var memory = MemoryFor(await controller.EditAsync(_ => []), NewSpace(begun.SpaceId));
+            var prepare = PrepareOf(begun.SpaceId, begun.Setup, principal) with { Bump = begun.Bump, Memory = memory };
+            return await OpenAsync(prepare, (survey, space) =>
+                space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, begun.Erases)]);
+        });
+
+    private Task<PoolResult> StepAsync(
+        PoolCommand.NewSpace command, PoolCommand.Choices setup, Func<Task<PoolResult>> step) =>
+        controller.Creations.RunAsync(command.SpaceId, async () =>
+        {
+            if (setup.Administrator is { } name && !Principal.IsName(name)
+                || setup.PasswordHash is { } hash && !PasswordHash.IsValid(hash))
+                throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
+            if (setup is { Administrator: not null, PasswordHash: null } && !host.Settings.Tls.On)
+                throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
+            if (host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space)?.Phase == SpacePhase.Founding)
+                await controller.EditAsync(survey => controller.Creations.DeleteAbandoned(survey, command.Space));
+            return await step();
+        });
+
+    private async Task<PoolResult> ReserveAsync(PoolCommand.NewSpace command)
     {
-        var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data ?? []);
-        (await CallFirstAsync(NewSpace(command), upload, TimeSpan.FromSeconds(30))).OrThrow();
+        await CheckUpgradedAsync();
+        await controller.EditAsync(survey =>
+            from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
+            let evictions = DiskForecast.Of(survey, command, [space]).Warnings
+            select evictions is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. evictions] });
         return new PoolResult();
     }
 
-    public async Task<PoolResult> CreateAsync(PoolCommand command, Principal principal)
-    {
-        if (command.Administrator is { } name && !Principal.IsName(name)
-            || command.PasswordHash is { } hash && !PasswordHash.IsValid(hash))
-            throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
-        if (command is { Administrator: not null, PasswordHash: null } && !host.Settings.Tls.On)
-            throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
-        if (host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space ?? "")?.Phase == SpacePhase.Founding)
-            await controller.EditAsync(survey => controller.Creations.DeleteAbandoned(survey, command.Space));
-        if (command.Action != PoolAction.FinishRestore)
-        {
-            await CheckUpgradedAsync();
-            await controller.EditAsync(survey => Begin(survey, command));
-            if (command.Action != PoolAction.Create) return new PoolResult();
-        }
-
-        var prepare = new NodeCall.Prepare(
-            command.SpaceId, command.Bump, command.Administrator, command.PasswordHash,
-            host.Root.IsAuthEnabled,
-            principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
-        if (command.Action == PoolAction.FinishRestore)
-            prepare = prepare with { Memory = MemoryFor(await controller.EditAsync(_ => []), NewSpace(command)) };
-        return await OpenAsync(command, prepare, (survey, space) =>
-            space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, command.Erases)]);
-    }
+    private NodeCall.Prepare PrepareOf(Guid space, PoolCommand.Choices setup, Principal principal) => new(
+        space, 0, setup.Administrator, setup.PasswordHash, host.Root.IsAuthEnabled,
+        principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
 
     /// <summary>The last record of the live space whose name a new one has taken.</summary>
     public static SpaceRecord Displace(PoolSurvey survey, SpaceRecord space, StoreState state, bool erases)
@@ -90,17 +112,16 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
     };
 
     /// <summary>Opens a space once its replicas serve, and only then retires those that it replaces.</summary>
-    /// <param name="command">The command.</param>
     /// <param name="prepare">The call to its first node.</param>
     /// <param name="retire">Gives their records.</param>
     public async Task<PoolResult> OpenAsync(
-        PoolCommand command, NodeCall.Prepare prepare, Func<PoolSurvey, SpaceRecord, IEnumerable<SpaceRecord>> retire)
+        NodeCall.Prepare prepare, Func<PoolSurvey, SpaceRecord, IEnumerable<SpaceRecord>> retire)
     {
-        var space = NewSpace(command);
+        var space = NewSpace(prepare.Space);
         var response = await CallFirstAsync(space, prepare, NodeCalls.LongWork);
         var archived = response.Failure is null ? await ListArchiveAsync(space.Name) : null;
         // No client has used it, so a space that has failed to form can be deleted.
-        var after = await controller.EditAsync(survey => NewSpace(command) switch
+        var after = await controller.EditAsync(survey => NewSpace(prepare.Space) switch
         {
             { Phase: SpacePhase.Open } => [],
             var current when response.Failure is null => [Open(survey, current), .. retire(survey, current)],
@@ -128,11 +149,6 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             };
         }
     }
-
-    private static IEnumerable<SpaceRecord> Begin(PoolSurvey survey, PoolCommand command) =>
-        from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
-        let evictions = DiskForecast.Of(survey, command, [space]).Warnings
-        select evictions is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. evictions] };
 
     // A replacement may always take what the old space has used, which may not have stopped yet.
     private static long? MemoryFor(PoolSurvey survey, SpaceRecord space) =>

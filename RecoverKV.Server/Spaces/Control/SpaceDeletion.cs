@@ -8,10 +8,10 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <summary>Completes the archive of a store, and deletes the store. Thread-safe.</summary>
 internal sealed class SpaceDeletion(IPoolNode host, PoolController controller)
 {
-    public async Task<PoolResult> RunAsync(PoolCommand command)
+    public async Task<PoolResult> RunAsync(PoolCommand.Delete command)
     {
-        var (isStrict, warnings) = (command.Action == PoolAction.DeleteIfArchived, new List<string>());
-        if (command.SpaceId == Guid.Empty && (isStrict || host.Settings.Archive is not null)
+        var (isStrict, warnings) = (command.IfArchived, new List<string>());
+        if ((isStrict || host.Settings.Archive is not null)
             && await controller.EditAsync(_ => [], until: found => !found.LacksLeader(command.Space)) is var survey
             && DeletedBy(command, survey) is null)
         {
@@ -29,7 +29,8 @@ internal sealed class SpaceDeletion(IPoolNode host, PoolController controller)
             warnings.AddRange(DiskForecast.Of(found, command, changes).Warnings);
             return changes;
         });
-        if (command.Erases && new RemainingCopies(after, command).OtherStores is { } others) warnings.Add(others);
+        var copies = new RemainingCopies(after, new(command.Space, []) { Store = command.Store });
+        if (command.Erases && copies.OtherStores is { } others) warnings.Add(others);
         var deleted = DeletedBy(command, after);
         return new PoolResult { Warnings = warnings, Kept = after.DescribeKept(id => id == deleted?.Id) };
     }

@@ -43,7 +43,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
             {
                 try
                 {
-                    await RunAsync(new PoolCommand(PoolAction.Adopt, host.NewId(), name) { SpaceId = host.NewId() });
+                    await RunAsync(new PoolCommand.Adopt(name) { Token = host.NewId(), SpaceId = host.NewId() });
                 }
                 catch (Exception e) when (!controller.Stopping.IsCancellationRequested)
                 {
@@ -53,13 +53,16 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         }
     }
 
-    public Task<PoolResult> RunAsync(PoolCommand command) => controller.Creations.RunAsync(command.SpaceId, async () =>
+    public Task<PoolResult> RunAsync(PoolCommand.Revive command) =>
+        controller.Creations.RunAsync(command.SpaceId, () => ReviveAsync(command));
+
+    private async Task<PoolResult> ReviveAsync(PoolCommand.Revive command)
     {
         // The new record stops the old replicas. Spares leave their former pool only for a command that is valid.
         await controller.EditAsync(
             found => found.Catalogue.ById.ContainsKey(command.SpaceId) ? [] : [Revival.Begin(found, command).Space],
             until: found => !found.LacksLeader(command.Space));
-        var space = _creation.NewSpace(command);
+        var space = _creation.NewSpace(command.SpaceId);
         var survey = await controller.EditAsync(_ => []);
         if (SourceOf(survey, space) is { IsRunning: true })
             survey = await controller.EditAsync(_ => [], adopts: true);
@@ -75,7 +78,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
                 : []);
             throw;
         }
-    });
+    }
 
     private static Orphan? SourceOf(PoolSurvey survey, SpaceRecord space) =>
         survey.Stopped.Find(found => found.Space.Id == (space.Source == Guid.Empty ? space.Replaces : space.Source));
@@ -93,7 +96,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         if (erases || !source.IsKept) yield return source.Retire(survey, StoreState.Replaced, erases);
     }
 
-    private async Task<PoolResult> FinishAsync(PoolCommand command, SpaceRecord space, PoolSurvey survey)
+    private async Task<PoolResult> FinishAsync(PoolCommand.Revive command, SpaceRecord space, PoolSurvey survey)
     {
         var orphan = SourceOf(survey, space);
         var found = orphan is null ? [] : await InspectAsync(orphan);
@@ -109,14 +112,14 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
             throw new SpaceException(SpaceError.Unavailable, "the replicas have changed; repeat the command");
 
         var findings = new RevivalPlan.Findings([.. found.Select(one => one.Node)], newest.Members, best.Figures, note);
-        await controller.EditAsync(now => _creation.NewSpace(command) is { Nodes: [] } next ? [Place(now, next)] : []);
+        await controller.EditAsync(now => _creation.NewSpace(space.Id) is { Nodes: [] } one ? [Place(now, one)] : []);
         var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null)
         {
             Source = new(old, newest.View),
             WorkingBytes = 2 * best.Figures.MaxFileBytes,
         };
         return await _creation.OpenAsync(
-            command, prepare, (now, opened) => Retire(now, opened, orphan, best.Figures, findings.IsErasedBy(command)));
+            prepare, (now, opened) => Retire(now, opened, orphan, best.Figures, findings.IsErasedBy(command)));
 
         SpaceRecord Place(PoolSurvey now, SpaceRecord next)
         {

@@ -35,7 +35,7 @@ internal static class ForwardedCall
     {
         var fields = http.Request.Headers[Header].ToString().Split(' ');
         (http.Connection.RemoteIpAddress, http.Request.Scheme) = (IPAddress.Parse(fields[2]), fields[3]);
-        // The clients of a tunnel each have their own share. A node of 0.4.0 names only their addresses.
+        // The clients of a tunnel each have their own share. A node's own call names no connection.
         http.Connection.Id = fields.Length > 5 ? $"{fields[2]} {fields[5]}" : fields[2];
         if (http.Request.IsHttps)
         {

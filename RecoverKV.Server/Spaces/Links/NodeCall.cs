@@ -82,8 +82,8 @@ internal abstract record NodeCall
 /// <param name="Uid">The last of its usable writes.</param>
 /// <param name="IsIntact">Whether it is an undamaged member of the newest view, which is not joint.</param>
 /// <param name="UsedBytes">The memory that its data needs.</param>
-/// <param name="Revision">Its revision; 0 from a node of 0.4.0.</param>
-/// <param name="Keys">The number of its keys, likewise.</param>
+/// <param name="Revision">Its revision.</param>
+/// <param name="Keys">The number of its keys.</param>
 internal sealed record Remains(
     long Epoch, byte[] View, int Members, long Uid, bool IsIntact, long UsedBytes, long Revision = 0, long Keys = 0)
 {

@@ -13,57 +13,54 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private const long MiB = 1024 * 1024;
 
-    private readonly Placement _placement =
-        new(survey, command.Action == PoolAction.Drain ? [command.Node ?? ""] : command.Nodes ?? []);
-
-    private readonly SpaceOptions _options = command.Options ?? new SpaceOptions();
+    private readonly Placement _placement = command switch
+    {
+        PoolCommand.Drain drain => new(survey, drain.Node),
+        PoolCommand.Vacate vacate => new(survey, vacate.Nodes),
+        _ => new(survey),
+    };
 
     public List<SpaceMove> Moves => _placement.Moves;
 
-    /// <summary>The space that the command names.</summary>
-    public SpaceRecord Space => Find(survey.Catalogue, command);
+    public static SpaceRecord Find(Catalogue catalogue, string name) =>
+        catalogue.Spaces.GetValueOrDefault(Checked(name))
+        ?? throw new SpaceException(SpaceError.NotFound, $"{SpaceName.Unknown} \"{name}\"");
 
-    /// <summary>The nodes that it names.</summary>
-    public string[] Nodes => Array.ConvertAll(command.Nodes ?? [], name => NodeOf(name).Name);
-
-    private string Name => Checked(command.Space);
-
-    private SpaceRecord OpenSpace => RequireOpen(NamedStore.Resolve(survey, command).Space);
-
-    /// <inheritdoc cref="Space"/>
-    public static SpaceRecord Find(Catalogue catalogue, PoolCommand command) =>
-        catalogue.Spaces.GetValueOrDefault(Checked(command.Space))
-        ?? throw new SpaceException(SpaceError.NotFound, $"{SpaceName.Unknown} \"{command.Space}\"");
+    /// <summary>The names, if the pool has such nodes.</summary>
+    public static string[] Known(PoolSurvey survey, string[] nodes) =>
+        Array.ConvertAll(nodes, name => NodeOf(survey, name).Name);
 
     /// <summary>The name, if a space of the catalogue can have it.</summary>
-    public static string Checked(string? name) => SpaceName.Check(name ?? "") is { } problem ? throw Invalid(problem)
+    public static string Checked(string name) => SpaceName.Check(name) is { } problem ? throw Invalid(problem)
         : name == SpaceName.Default
             ? throw Invalid("the default space is managed with `recoverkv member` and the nodes' settings")
-        : name!;
+        : name;
 
     /// <summary>The changed records; none if an earlier sequencer has carried the command out.</summary>
     public List<CatalogueRecord> Edit()
     {
-        if (command.Space is not null
+        if (command is PoolCommand.OnSpace
             && survey.Catalogue.ById.Values.FirstOrDefault(space => space.ChangedBy == command.Token) is { } done)
         {
-            if (command.Action == PoolAction.Move) Moves.Add(new SpaceMove(Name, command.Node!, done.Target[^1]));
+            if (command is PoolCommand.Move moved) Moves.Add(new SpaceMove(moved.Space, moved.From, done.Target[^1]));
             return [];
         }
 
-        List<CatalogueRecord> records = command.Action switch
+        List<CatalogueRecord> records = command switch
         {
-            PoolAction.Create => [Create(SpacePhase.Founding)],
-            PoolAction.BeginRestore => [Create(SpacePhase.Restoring)],
-            PoolAction.BeginReplace => [Replace(OpenSpace)],
-            PoolAction.Update => [Update(OpenSpace)],
-            PoolAction.Move => Move(OpenSpace),
-            PoolAction.Delete or PoolAction.DeleteIfArchived => Delete(),
-            PoolAction.Drain => Drain(NodeOf(command.Node)),
-            PoolAction.Undrain => [NodeOf(command.Node).Record with { IsDrained = false, IsVacated = false }],
-            PoolAction.Vacate => Vacate(Nodes),
-            PoolAction.Rebalance => Rebalance(),
-            _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
+            PoolCommand.Create create => [Create(create, SpacePhase.Founding, create.Setup.Options)],
+            PoolCommand.BeginRestore { Replaces: true } replace => [Replace(replace)],
+            PoolCommand.BeginRestore restore => [Create(restore, SpacePhase.Restoring, restore.Setup.Options)],
+            PoolCommand.Abandon abandon => Abandon(Find(survey.Catalogue, abandon.Space), abandon.SpaceId),
+            PoolCommand.Update update => [Update(OpenSpace(update), update.Options)],
+            PoolCommand.Move move => Move(OpenSpace(move), NodeOf(survey, move.From).Name, move.To),
+            PoolCommand.Delete delete => [Delete(NamedStore.Resolve(survey, delete), delete.Erases)],
+            PoolCommand.Drain drain => Drain(NodeOf(survey, drain.Node)),
+            PoolCommand.Undrain undrain =>
+                [NodeOf(survey, undrain.Node).Record with { IsDrained = false, IsVacated = false }],
+            PoolCommand.Vacate vacate => Vacate(vacate.Nodes, vacate.IsLasting),
+            PoolCommand.Rebalance => Rebalance(),
+            _ => throw Invalid("this step has no plan of its own"),
         };
         return records.ConvertAll(
             record => record is SpaceRecord space ? space with { ChangedBy = command.Token } : record);
@@ -81,17 +78,15 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                 + "`recoverkv pool adopt`, or delete it");
     }
 
-    public static SpaceException NotUpgraded(string node) =>
-        new(SpaceError.NeedsUpgrade, $"{node} runs an older release; upgrade it first");
-
     /// <summary>The command's new space, with the settings of one that it replaces, and no nodes yet.</summary>
-    public SpaceRecord SuccessorOf(SpaceRecord old) => WithOptions(New(SpacePhase.Restoring, old.Quota) with
+    public SpaceRecord SuccessorOf(SpaceRecord old, PoolCommand.NewSpace made) => New(made, SpacePhase.Restoring) with
     {
+        Quota = old.Quota,
         Replaces = old.Id,
         EtcdPort = old.EtcdPort,
         RateLimit = old.RateLimit,
         UserRateLimit = old.UserRateLimit,
-    });
+    };
 
     private static SpaceException Invalid(string text) => new(SpaceError.Invalid, text);
 
@@ -111,35 +106,38 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     private string Needs(SpaceRecord space) =>
         $"{Show(survey.CostOf(space).Memory)} of unreserved memory and {Show(survey.CostOf(space).Disk)} of disk";
 
-    private SurveyedNode NodeOf(string? name) => survey.Nodes.GetValueOrDefault(name ?? "") ?? throw Invalid(
-        $"the pool has no node \"{LogSanitizer.Clean(name ?? "", 40)}\"; see `recoverkv pool list`");
+    private SpaceRecord OpenSpace(PoolCommand.OnSpace named) => RequireOpen(NamedStore.Resolve(survey, named).Space);
 
-    private SpaceRecord New(SpacePhase phase, long quota) =>
-        command.SpaceId == Guid.Empty ? throw Invalid("a new space needs an id")
-        : survey.Catalogue.ById.ContainsKey(command.SpaceId)
+    private static SurveyedNode NodeOf(PoolSurvey survey, string? name) => survey.Nodes.GetValueOrDefault(name ?? "")
+        ?? throw Invalid($"the pool has no node \"{LogSanitizer.Clean(name ?? "", 40)}\"; see `recoverkv pool list`");
+
+    private SpaceRecord New(PoolCommand.NewSpace made, SpacePhase phase) =>
+        made.SpaceId == Guid.Empty ? throw Invalid("a new space needs an id")
+        : survey.Catalogue.ById.ContainsKey(made.SpaceId)
             ? throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created")
-        : new SpaceRecord(command.SpaceId, Name, phase, quota, [])
+        : new SpaceRecord(made.SpaceId, Checked(made.Space), phase, DefaultQuota, [])
         {
             ChangedBy = command.Token,
-            ExpectedBytes = command.FileBytes > 0 ? command.FileBytes : null,
+            ExpectedBytes = made is PoolCommand.BeginRestore { FileBytes: > 0 and var bytes } ? bytes : null,
         };
 
     /// <summary>Checks that a live space stops when another one takes its name.</summary>
     public void RequireStoppable(SpaceRecord old)
     {
         var silent = old.Nodes.Union(old.Leaving).Where(node => !survey.Responds(node)).ToList();
-        if (2 * silent.Count > old.Nodes.Length && !command.IsForced)
+        if (2 * silent.Count > old.Nodes.Length)
             throw new SpaceException(
                 SpaceError.Unavailable,
                 $"{string.Join(", ", silent)} cannot be reached, and may still serve {old.Name}; switch them off, and "
                 + "add --force");
     }
 
-    private SpaceRecord Replace(SpaceRecord old)
+    private SpaceRecord Replace(PoolCommand.BeginRestore replace)
     {
-        RequireStoppable(old);
-        var (best, count) = (survey.BestReportOf(old), _options.Replicas ?? old.Target.Length);
-        var space = SuccessorOf(old) with { ReplacedFigures = best.Figures };
+        var (old, options) = (OpenSpace(replace), replace.Setup.Options);
+        if (!replace.IsForced) RequireStoppable(old);
+        var (best, count) = (survey.BestReportOf(old), options?.Replicas ?? old.Target.Length);
+        var space = WithOptions(SuccessorOf(old, replace), options) with { ReplacedFigures = best.Figures };
         _placement.Release(old);
         // What the space has reserved stays its own, however full the nodes are by now.
         var grows = space.Cost > old.Cost;
@@ -156,21 +154,21 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         ? [$"the pool has no nodes for {count} replicas; add some, and use `recoverkv space set --replicas`"]
         : null;
 
-    private SpaceRecord Create(SpacePhase phase)
+    private SpaceRecord Create(PoolCommand.NewSpace made, SpacePhase phase, SpaceOptions? options)
     {
-        RequireFree(survey, Name);
-        var space = WithOptions(New(phase, DefaultQuota));
+        RequireFree(survey, Checked(made.Space));
+        var space = WithOptions(New(made, phase), options);
         // Nodes that are down count, so that an outage does not lower the default.
         var size = survey.Nodes.Values.Count(node => node.TakesReplicas && !node.Record.IsVacated);
         // The first of them becomes the sequencer.
-        var chosen = Resize(space, _options.Replicas ?? Math.Clamp(size, 1, 3));
+        var chosen = Resize(space, options?.Replicas ?? Math.Clamp(size, 1, 3));
         return space with { Nodes = [.. chosen.OrderBy(survey.SequencersOn)] };
     }
 
-    private SpaceRecord Update(SpaceRecord old)
+    private SpaceRecord Update(SpaceRecord old, SpaceOptions? options)
     {
         var reserved = old.Cost - SpaceRecord.Overhead;
-        var space = WithOptions(old).Using(survey.LeaderOf(old)?.Report.UsedBytes ?? reserved);
+        var space = WithOptions(old, options).Using(survey.LeaderOf(old)?.Report.UsedBytes ?? reserved);
         var (before, after) = (survey.CostOf(old), survey.CostOf(space));
         foreach (var node in space.Quota > reserved ? space.Hosts : [])
         {
@@ -188,7 +186,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                     + $"{Show(_placement.FreeDiskOn(node))} unreserved{Fitting(LargestQuotaOf(old))}");
         }
 
-        return _options.Replicas is { } count && count != space.Target.Length
+        return options?.Replicas is { } count && count != space.Target.Length
             ? space with { Planned = [.. Resize(space, count)] }
             : space;
     }
@@ -200,20 +198,21 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return Math.Max(space.Quota, space.Hosts.Where(survey.Responds).Min(others.LargestQuotaOn));
     }
 
-    private SpaceRecord WithOptions(SpaceRecord space)
+    private SpaceRecord WithOptions(SpaceRecord space, SpaceOptions? options)
     {
-        if (_options.Replicas is < 1 or > RosterEditor.MaxNodes)
-            throw Invalid($"expected 1 to {RosterEditor.MaxNodes} replicas, got {_options.Replicas}");
-        if (_options.QuotaBytes is < MinQuota or > MaxQuota)
-            throw Invalid($"expected a quota from 16MiB to 1TiB, got {_options.QuotaBytes} bytes");
-        if (_options.RateLimit < 0 || _options.UserRateLimit < 0) throw Invalid("a rate limit cannot be negative");
-        if (_options.EtcdPort is not 0 and { } port && PortProblem(space, port) is { } problem) throw problem;
+        if (options is null) return space;
+        if (options.Replicas is < 1 or > RosterEditor.MaxNodes)
+            throw Invalid($"expected 1 to {RosterEditor.MaxNodes} replicas, got {options.Replicas}");
+        if (options.QuotaBytes is < MinQuota or > MaxQuota)
+            throw Invalid($"expected a quota from 16MiB to 1TiB, got {options.QuotaBytes} bytes");
+        if (options.RateLimit < 0 || options.UserRateLimit < 0) throw Invalid("a rate limit cannot be negative");
+        if (options.EtcdPort is not 0 and { } port && PortProblem(space, port) is { } problem) throw problem;
         return space with
         {
-            Quota = _options.QuotaBytes ?? space.Quota,
-            EtcdPort = _options.EtcdPort ?? space.EtcdPort,
-            RateLimit = _options.RateLimit ?? space.RateLimit,
-            UserRateLimit = _options.UserRateLimit ?? space.UserRateLimit,
+            Quota = options.QuotaBytes ?? space.Quota,
+            EtcdPort = options.EtcdPort ?? space.EtcdPort,
+            RateLimit = options.RateLimit ?? space.RateLimit,
+            UserRateLimit = options.UserRateLimit ?? space.UserRateLimit,
         };
     }
 
@@ -260,14 +259,13 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return nodes;
     }
 
-    private List<CatalogueRecord> Move(SpaceRecord space)
+    private List<CatalogueRecord> Move(SpaceRecord space, string from, string? wanted)
     {
-        var from = NodeOf(command.Node).Name;
         if (!space.Target.Contains(from))
-            throw Invalid($"{Name} has no replica on {from}; its nodes are {string.Join(", ", space.Target)}");
-        if (command.To is not null && NodeOf(command.To) is var to)
+            throw Invalid($"{space.Name} has no replica on {from}; its nodes are {string.Join(", ", space.Target)}");
+        if (wanted is not null && NodeOf(survey, wanted) is var to)
         {
-            if (space.Target.Contains(to.Name)) throw Invalid($"{Name} already has a replica on {to.Name}");
+            if (space.Target.Contains(to.Name)) throw Invalid($"{space.Name} already has a replica on {to.Name}");
             if (!to.IsCandidate)
                 throw new SpaceException(
                     SpaceError.Unavailable,
@@ -275,22 +273,20 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             if (!_placement.Fits(space, to.Name) && !_placement.HasRoom(to.Name, _placement.RepairOf(space, from)))
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}"
+                    $"{to.Name} has no room for {space.Name}, which needs {Needs(space)}"
                     + $"{Fitting(_placement.LargestQuota(1, survey.Nodes.Keys.Except([to.Name])))}; {Advice}");
         }
 
-        return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
+        return _placement.TryMove(space, from, wanted) ? [.. _placement.Changed] : throw NoNodeFor(space);
     }
 
-    private List<CatalogueRecord> Delete()
-    {
-        if (command.SpaceId != Guid.Empty)
-            return Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open ? [] : [Space.Delete()];
-        var store = NamedStore.Resolve(survey, command);
-        return store.Stopped is { IsRunning: true }
-            ? throw new SpaceException(SpaceError.InUse, $"the orphaned key space {Name} is in use; adopt it first")
-            : [store.Retire(survey, StoreState.Deleted, command.Erases)];
-    }
+    private static List<CatalogueRecord> Abandon(SpaceRecord space, Guid id) =>
+        space.Id != id || space.Phase == SpacePhase.Open ? [] : [space.Delete()];
+
+    private SpaceRecord Delete(NamedStore store, bool erases) => store.Stopped is { IsRunning: true }
+        ? throw new SpaceException(
+            SpaceError.InUse, $"the orphaned key space {store.Space.Name} is in use; adopt it first")
+        : store.Retire(survey, StoreState.Deleted, erases);
 
     private List<CatalogueRecord> Drain(SurveyedNode node)
     {
@@ -305,9 +301,9 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     /// <summary>Plans the moves off the command's nodes, and returns the spaces that would still need them. A replica
     /// that cannot move may stay, if its space has a quorum without it.</summary>
-    public List<SpaceRisk> PlanVacating()
+    public List<SpaceRisk> PlanVacating(string[] names)
     {
-        var nodes = Nodes;
+        var nodes = Known(survey, names);
         var movable = survey.Catalogue.Spaces.Values
             .Where(space => space.Phase == SpacePhase.Open && survey.LeaderOf(space) is not null).ToList();
         foreach (var space in movable.OrderBy(space => (space.Target.Length, -space.Quota)))
@@ -318,17 +314,17 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return Impact.OfRemoving(survey, nodes, _placement.Changed.Concat(movable));
     }
 
-    private List<CatalogueRecord> Vacate(string[] nodes) =>
-        PlanVacating() is [_, ..] risks
+    private List<CatalogueRecord> Vacate(string[] nodes, bool isLasting) =>
+        PlanVacating(nodes) is [_, ..] risks
             ? throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"the replicas of key spaces cannot move off {string.Join(", ", nodes)}: {Impact.Describe(risks)}. "
                 + "Add a node, or use `recoverkv space set --replicas`; rescue or delete a space without a quorum")
-            : [.. Vacated(nodes), .. _placement.Changed];
+            : [.. Vacated(isLasting ? nodes : []), .. _placement.Changed];
 
     // A first catalogue needs all nodes, as for the first space.
     private IEnumerable<NodeRecord> Vacated(string[] nodes) =>
-        command.IsLasting && (survey.Catalogue.Version > 0 || survey.Nodes.Keys.All(survey.Responds))
+        survey.Catalogue.Version > 0 || survey.Nodes.Keys.All(survey.Responds)
             ? nodes.Distinct().Select(node => survey.Nodes[node].Record with { IsVacated = true })
             : [];
 

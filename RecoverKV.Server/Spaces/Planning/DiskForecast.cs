@@ -32,14 +32,14 @@ internal sealed class DiskForecast(PoolSurvey survey)
     /// <summary>For the records of a <see cref="CatalogueEditor"/>.</summary>
     public static DiskForecast Of(PoolSurvey survey, PoolCommand command, IEnumerable<CatalogueRecord> changes)
     {
-        var forecast = new DiskForecast(survey);
+        var (forecast, restore) = (new DiskForecast(survey), command as PoolCommand.BeginRestore);
         foreach (var space in changes.OfType<SpaceRecord>())
         {
             var old = survey.Catalogue.ById.GetValueOrDefault(space.Id);
-            var bytes = old is null ? command.FileBytes : survey.BestReportOf(old).Figures?.MaxFileBytes ?? 0;
+            var bytes = old is null ? restore?.FileBytes ?? 0 : survey.BestReportOf(old).Figures?.MaxFileBytes ?? 0;
             foreach (var node in space.Hosts.Except(old?.Hosts ?? [])) forecast.Add(node, ForReplica(bytes));
-            if (space.Kept is not null || command.Action == PoolAction.BeginReplace)
-                forecast.Retire(NamedStore.Resolve(survey, command), command.Erases);
+            if (command is PoolCommand.OnSpace named && (space.Kept is not null || restore is { Replaces: true }))
+                forecast.Retire(NamedStore.Resolve(survey, named), command.IsErasure);
         }
 
         return forecast;

@@ -31,7 +31,7 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
 
     /// <summary>The one store that a command means. It never guesses.</summary>
     /// <exception cref="SpaceException">There is none, there are several, or the store is being replaced.</exception>
-    public static NamedStore Resolve(PoolSurvey survey, PoolCommand command)
+    public static NamedStore Resolve(PoolSurvey survey, PoolCommand.OnSpace command)
     {
         var name = CatalogueEditor.Checked(command.Space);
         var all = All(survey, name);
@@ -49,7 +49,7 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
             [{ Stopped.IsBeingReplaced: true }] =>
                 throw new SpaceException(SpaceError.InUse, $"the data of {name} is being taken over; wait"),
             // Otherwise a repeated undo would undo itself.
-            [{ Info.State: StoreState.Undone }] when command is { Action: PoolAction.Undo, Store: null } =>
+            [{ Info.State: StoreState.Undone }] when command is PoolCommand.Undo { Store: null } =>
                 throw new SpaceException(
                     SpaceError.Invalid,
                     $"the replacement of {name} has been undone; to go back to {List(found)}, name it with --cluster"),
@@ -79,19 +79,19 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
         };
     }
 
-    private static string Missing(PoolCommand command, string name) => command.Action switch
+    private static string Missing(PoolCommand command, string name) => command switch
     {
-        PoolAction.Undo => $"no node keeps the data of a deleted or replaced key space \"{name}\"",
-        PoolAction.Adopt or PoolAction.Rescue => $"no node has an orphaned key space \"{name}\"",
+        PoolCommand.Undo => $"no node keeps the data of a deleted or replaced key space \"{name}\"",
+        PoolCommand.Adopt or PoolCommand.Rescue => $"no node has an orphaned key space \"{name}\"",
         _ => $"{SpaceName.Unknown} \"{name}\"",
     };
 
-    private bool IsSubjectTo(PoolCommand command) => command.Action switch
+    private bool IsSubjectTo(PoolCommand command) => command switch
     {
-        PoolAction.Delete or PoolAction.DeleteIfArchived => command.Erases || !IsKept,
-        PoolAction.Undo => IsKept,
-        PoolAction.Adopt => !IsLive && !IsKept,
-        PoolAction.Rescue => IsLive ? command.To is null : !IsKept,
+        PoolCommand.Delete delete => delete.Erases || !IsKept,
+        PoolCommand.Undo => IsKept,
+        PoolCommand.Adopt => !IsLive && !IsKept,
+        PoolCommand.Rescue rescue => IsLive ? rescue.NewName is null : !IsKept,
         _ => IsLive,
     };
 }

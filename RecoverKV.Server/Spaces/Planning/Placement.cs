@@ -126,7 +126,7 @@ internal sealed class Placement
             .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name) && fits(node.Name))
             .MinBy(node => (Crowding(node, zones), MayEvict(node), node.ShareWith(space.Cost)))?.Name;
 
-        bool MayEvict(Node node) => _survey.Nodes[node.Name].Report?.Free?.Surplus
+        bool MayEvict(Node node) => _survey.Nodes[node.Name].Report?.Free.Surplus
             < DiskPerByte * (node.Incoming + bytes + SpaceRecord.Overhead);
     }
 
@@ -191,7 +191,7 @@ internal sealed class Placement
     // An overbooked node may have less than it lets spaces reserve.
     private bool Fits(SpaceRecord space, string node, (long Memory, long Disk) cost) =>
         FreeOn(node) >= cost.Memory && FreeDiskOn(node) >= cost.Disk && _nodes[node].FreePlaces > 0
-        && (_survey.Nodes[node].Report?.Free is null || HasRoom(node, _survey.BestReportOf(space).UsedBytes))
+        && HasRoom(node, _survey.BestReportOf(space).UsedBytes)
         || space.Hosts.Contains(node);
 
     private void Count(SpaceRecord space, int sign)
@@ -202,7 +202,7 @@ internal sealed class Placement
             _nodes[node].Reserved += sign * memory;
             _nodes[node].FreeDisk -= sign * disk;
             _nodes[node].FreePlaces -= sign;
-            if (_survey.Nodes[node].Report?.Free is not null && !_survey.HasData(space, node))
+            if (!_survey.HasData(space, node))
                 _nodes[node].Incoming += sign * (_survey.BestReportOf(space).UsedBytes + SpaceRecord.Overhead);
         }
 

@@ -26,9 +26,8 @@ internal sealed record NodeReport(
     /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
     public long? DiskCapacity { get; init; }
 
-    /// <summary>What is really left for new data, whatever is reserved. Kept replicas count as free. Null from a node
-    /// of 0.4.0, which keeps no deleted data.</summary>
-    public Headroom? Free { get; init; }
+    /// <summary>What is really left for new data, whatever is reserved. Kept replicas count as free.</summary>
+    public Headroom Free { get; init; } = new(0, 0);
 
     /// <summary>The most replicas that it takes; null for no limit.</summary>
     public int? MaxReplicas { get; init; }
@@ -73,11 +72,8 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
     /// <inheritdoc cref="PoolSettings.KeepDeleted"/>
     public TimeSpan? KeepFor { get; init; }
 
-    /// <summary>A node whose release erases a deleted space at once; null if none responds.</summary>
-    public string? OlderNode => nodes.FirstOrDefault(node => node.Report is { Free: null })?.Name;
-
     /// <summary>Until when a store is kept that is deleted now; null if it is not.</summary>
-    public DateTimeOffset? KeptUntil => OlderNode is null ? Now + KeepFor : null;
+    public DateTimeOffset? KeptUntil => Now + KeepFor;
 
     /// <inheritdoc cref="Orphan.Collect"/>
     public List<Orphan> Stopped => field ??= Orphan.Collect(this);

@@ -4,8 +4,8 @@ namespace RecoverKV.Server.Spaces.Planning;
 
 /// <summary>Says where data of an erased store remains, or may remain. It has no clock or I/O.</summary>
 /// <param name="survey">The pool after the erasure, or before it for a dry run.</param>
-/// <param name="query">See <see cref="PoolAction.FindCopies"/>.</param>
-internal sealed class RemainingCopies(PoolSurvey survey, PoolCommand query)
+/// <param name="query">Names the store.</param>
+internal sealed class RemainingCopies(PoolSurvey survey, PoolCommand.FindCopies query)
 {
     private readonly string _name = CatalogueEditor.Checked(query.Space);
 
@@ -35,7 +35,7 @@ internal sealed class RemainingCopies(PoolSurvey survey, PoolCommand query)
 
     public IEnumerable<string> OnNodes()
     {
-        var holders = (query.Nodes ?? []).OfType<string>().Where(node => !survey.Responds(node)).ToList();
+        var holders = query.Holders.OfType<string>().Where(node => !survey.Responds(node)).ToList();
         if (holders.Count > 0)
             yield return $"a copy of {_name} remains on {List(holders)}, which cannot be reached. A node erases its "
                 + "copy when it returns to the pool; otherwise wipe its disk";

@@ -11,18 +11,19 @@ namespace RecoverKV.Server.Spaces.Planning;
 internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore? Displaced)
 {
     /// <exception cref="SpaceException">The command is refused.</exception>
-    public static Revival Begin(PoolSurvey survey, PoolCommand command)
+    public static Revival Begin(PoolSurvey survey, PoolCommand.Revive command)
     {
         var (source, editor) = (NamedStore.Resolve(survey, command), new CatalogueEditor(survey, command));
-        var (old, name) = (source.Space, CatalogueEditor.Checked(command.To ?? command.Space));
+        var (old, name) = (source.Space, CatalogueEditor.Checked(command.NewName ?? command.Space));
         if (source.IsLive && survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)
             throw new SpaceException(SpaceError.Invalid, $"the key space {name} has a quorum, and needs no rescue");
-        var displaced = source.IsLive ? source : source.IsKept ? SuccessorOf(survey, command, old, name) : null;
+        var displaced = source.IsLive ? source
+            : command is PoolCommand.Undo undo ? SuccessorOf(survey, undo, old, name) : null;
         if (displaced is null) CatalogueEditor.RequireFree(survey, name, ignoresOrphans: name == old.Name);
-        else if (source.IsKept) editor.RequireStoppable(displaced.Space);
+        else if (command is PoolCommand.Undo { IsForced: false }) editor.RequireStoppable(displaced.Space);
         RequireMemory(survey, source, displaced);
 
-        var space = editor.SuccessorOf(old) with { Name = name };
+        var space = editor.SuccessorOf(old, command) with { Name = name };
         space = space with
         {
             Quota = space.Quota > 0 ? space.Quota : CatalogueEditor.DefaultQuota,
@@ -53,48 +54,45 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     }
 
     /// <summary>Why writes may be missing; null if none can be.</summary>
-    /// <exception cref="SpaceException">The command does not accept that.</exception>
-    public static string? LossOf(PoolCommand command, PoolSurvey survey, SpaceRecord old, int intact, int members)
+    /// <exception cref="SpaceException">The command, if one is given, does not accept that.</exception>
+    public static string? LossOf(PoolCommand? command, PoolSurvey survey, SpaceRecord old, int intact, int members)
     {
         if (2 * intact > members) return null;
         var loss = $"only {intact} of the {members} replicas of {old.Name} are present and intact, so its last writes "
             + "may be missing";
         var advice = command switch
         {
-            { Action: PoolAction.Adopt } => "add its nodes, or use `recoverkv space rescue`",
-            { Action: PoolAction.Undo, IsForced: false } when !old.Nodes.All(survey.Responds) =>
+            PoolCommand.Adopt => "add its nodes, or use `recoverkv space rescue`",
+            PoolCommand.Undo { IsForced: false } when !old.Nodes.All(survey.Responds) =>
                 "start its nodes, or add --force",
             _ => null,
         };
         return advice is null ? loss : throw new SpaceException(SpaceError.Unavailable, $"{loss}; {advice}");
     }
 
-    public static SpaceException NoData(PoolCommand command) => new(
+    public static SpaceException NoData(PoolCommand.Revive command) => new(
         SpaceError.Unavailable,
         $"no running node has data of {command.Space}; start one that has, or restore it from a backup");
 
     /// <summary><see cref="LossOf"/> as far as the survey shows it. The files may still be damaged.</summary>
-    public string? Forecast(PoolSurvey survey, PoolCommand command)
+    public string? Forecast(PoolSurvey survey, PoolCommand.Revive command)
     {
         var old = Source.Space;
         var present = HoldersIn(survey).Length;
         if (present == 0 && !Source.IsLive) throw NoData(command);
         // The record may not name the members of the view, so this refuses only to spare a live space the outage.
-        var asked = Displaced is not null && old.Phase == SpacePhase.Open
-            ? command
-            : command with { Action = PoolAction.Rescue };
+        var asked = Displaced is not null && old.Phase == SpacePhase.Open ? command : null;
         return LossOf(asked, survey, old, present, old.Nodes.Length);
     }
 
     /// <summary>The plan as far as the survey shows it.</summary>
-    public RevivalPlan Plan(PoolSurvey survey, PoolCommand command)
+    public RevivalPlan Plan(PoolSurvey survey, PoolCommand.Revive command)
     {
         var (holders, old, data) = (HoldersIn(survey), Source.Space, Source.Info.Figures);
         // A node that has lost its disk has a directory again, but one that is far too small for the data.
         var filled = Array.FindAll(
             holders, node => Source.IsLive || !(survey.DiskBytesOf(old, node) < data?.UsedBytes / 4));
-        var loss = Forecast(survey, command)
-            ?? LossOf(command with { Action = PoolAction.Rescue }, survey, old, filled.Length, old.Nodes.Length);
+        var loss = Forecast(survey, command) ?? LossOf(null, survey, old, filled.Length, old.Nodes.Length);
         return RevivalPlan.Of(survey, command, this, new(filled, holders.Length, data, loss));
     }
 
@@ -105,7 +103,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     ];
 
     // An undo takes the name only from what has replaced its store, and never from a space that has reused the name.
-    private static NamedStore? SuccessorOf(PoolSurvey survey, PoolCommand command, SpaceRecord old, string name)
+    private static NamedStore? SuccessorOf(PoolSurvey survey, PoolCommand.Undo command, SpaceRecord old, string name)
     {
         if (!survey.Catalogue.Spaces.TryGetValue(name, out var live)) return null;
         var (store, ancestor) = (NamedStore.Live(survey, CatalogueEditor.RequireOpen(live)), live);
@@ -116,7 +114,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
                 SpaceError.InUse, $"the name {name} now belongs to {store.Info}; give the old data another with --as");
         if (command.Displaces is { } shown && shown != store.Info.Id)
             throw new SpaceException(SpaceError.InUse, $"the name {name} has just passed to {store.Info}; try again");
-        return survey.OlderNode is { } older ? throw CatalogueEditor.NotUpgraded(older) : store;
+        return store;
     }
 
     // Each holder loads its replica, and other spaces may have taken the memory since it stopped.
@@ -126,7 +124,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         {
             var freed = displaced is null ? null : survey.ReportsOf(displaced.Space).GetValueOrDefault(node);
             if (source.Info.Figures?.UsedBytes - (freed?.UsedBytes ?? 0) is > 0 and var needed
-                && needed > survey.Nodes[node].Report!.Free?.Memory)
+                && needed > survey.Nodes[node].Report!.Free.Memory)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
                     $"{node} lacks the {(needed >> 20) + 1} MiB of memory for this data; move another space off it");

@@ -15,11 +15,11 @@ internal sealed record RevivalPlan(SpaceRecord Space, DiskForecast Disk)
     public sealed record Findings(string[] Holders, int Members, StoreFigures? Data, string? Loss)
     {
         /// <summary>Data that lives on whole needs no second copy.</summary>
-        public bool IsErasedBy(PoolCommand command) => Loss is null && command.Action != PoolAction.Rescue;
+        public bool IsErasedBy(PoolCommand.Revive command) => Loss is null && command is not PoolCommand.Rescue;
     }
 
     /// <exception cref="SpaceException">An undo does not fit, or would evict another store.</exception>
-    public static RevivalPlan Of(PoolSurvey survey, PoolCommand command, Revival revival, Findings found)
+    public static RevivalPlan Of(PoolSurvey survey, PoolCommand.Revive command, Revival revival, Findings found)
     {
         var (old, used) = (revival.Source.Space, found.Data?.UsedBytes ?? 0);
         var count = old.Target.Length > 0 ? old.Target.Length : found.Members;
@@ -30,7 +30,7 @@ internal sealed record RevivalPlan(SpaceRecord Space, DiskForecast Disk)
         var holders = found.Holders
             .Where((node, rank) => rank == 0 || survey.Nodes.GetValueOrDefault(node)?.IsCandidate == true);
         // The missing nodes of a rescue are lost, and those of an undo may be only down.
-        var nodes = placement.Repair(space, holders, command.Action == PoolAction.Undo ? old.Target : [], count, used);
+        var nodes = placement.Repair(space, holders, command is PoolCommand.Undo ? old.Target : [], count, used);
         var disk = Forecast(survey, revival, found, nodes, found.IsErasedBy(command));
         if (revival.Source.IsKept) RequireRoom(survey, revival.Source, found, disk);
         string?[] notes =
@@ -57,7 +57,7 @@ internal sealed record RevivalPlan(SpaceRecord Space, DiskForecast Disk)
             // counts. A node of 0.5.0 always makes room for two copies.
             disk.Add(
                 node,
-                survey.Nodes.GetValueOrDefault(node)?.Report?.Free?.Volume is null ? Math.Max(replica, 2 * files)
+                survey.Nodes.GetValueOrDefault(node)?.Report?.Free.Volume is null ? Math.Max(replica, 2 * files)
                 : source.IsKept ? replica - (erases ? files : 0)
                 : Math.Max(replica, files));
         }
@@ -77,7 +77,7 @@ internal sealed record RevivalPlan(SpaceRecord Space, DiskForecast Disk)
             var copies = Math.Max(
                 survey.DiskBytesOf(source.Space, node) ?? 0,
                 node == found.Holders[0] ? 2 * (found.Data?.UsedBytes ?? 0) : 0);
-            if (copies - survey.Nodes.GetValueOrDefault(node)?.Report?.Free?.Volume is > 0 and var missing)
+            if (copies - survey.Nodes.GetValueOrDefault(node)?.Report?.Free.Volume is > 0 and var missing)
                 throw Refusal(node, missing, "from a working copy");
         }
 

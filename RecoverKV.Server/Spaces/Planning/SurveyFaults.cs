@@ -52,7 +52,7 @@ internal static class SurveyFaults
         if (node.Report is null && (hasReplicas || node is { TakesReplicas: true, Record.IsVacated: false }))
             yield return new(PoolFaultKind.NodeDown, node.Name);
         if (!hasReplicas) yield break;
-        if (node.Report?.Free?.Memory == 0) yield return new(PoolFaultKind.ShortOfMemory, node.Name);
-        if (node.Report?.Free?.Disk == 0) yield return new(PoolFaultKind.ShortOfDisk, node.Name);
+        if (node.Report?.Free.Memory == 0) yield return new(PoolFaultKind.ShortOfMemory, node.Name);
+        if (node.Report?.Free.Disk == 0) yield return new(PoolFaultKind.ShortOfDisk, node.Name);
     }
 }

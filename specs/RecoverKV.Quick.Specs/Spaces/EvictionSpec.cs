@@ -28,7 +28,7 @@ public sealed class EvictionSpec
     [InlineData(30, null, null)]
     public void An_undo_is_refused_if_it_would_evict_also_on_an_older_node(int surplus, int? volume, string? refusal)
     {
-        var (survey, undo) = (Survey(surplus, volume), New(PoolAction.Undo, "b"));
+        var (survey, undo) = (Survey(surplus, volume), new PoolCommand.Undo("b"));
 
         if (refusal is null) Assert.Empty(Revival.Begin(survey, undo).Plan(survey, undo).Disk.Evicted);
         else Assert.Contains(refusal, Assert.Throws<SpaceException>(() => Revival.Begin(survey, undo)).Message);
@@ -39,21 +39,18 @@ public sealed class EvictionSpec
     [InlineData(20, "a")]
     [InlineData(5, "a b")]
     public void A_move_names_what_may_give_way_at_its_target(int surplus, string evicted) =>
-        Assert.Equal(evicted, Evicted(surplus, New(PoolAction.Move, "live") with { Node = "n2" }));
+        Assert.Equal(evicted, Evicted(surplus, new PoolCommand.Move("live", "n2")));
 
     [Fact]
     public void A_deletion_or_a_replacement_names_its_own_store_unless_the_released_claim_suffices()
     {
-        var delete = New(PoolAction.Delete, "live") with { SpaceId = Guid.Empty };
-        var replace = New(PoolAction.BeginReplace, "live") with { FileBytes = 20 * MiB };
+        var delete = new PoolCommand.Delete("live");
+        var replace = new PoolCommand.BeginRestore("live", Replaces: true) { FileBytes = 20 * MiB };
 
         Assert.Equal(("", "live"), (Evicted(-10, delete), Evicted(-11, delete)));
         Assert.Equal(("", "live"), (Evicted(31, replace), Evicted(30, replace)));
         Assert.Equal("", Evicted(30, replace with { Erases = true }));
     }
-
-    private static PoolCommand New(PoolAction action, string name) =>
-        new(action, Guid.NewGuid(), name) { SpaceId = Guid.NewGuid() };
 
     private static string Evicted(int surplus, PoolCommand command)
     {

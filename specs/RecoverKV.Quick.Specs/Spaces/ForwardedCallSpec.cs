@@ -15,7 +15,7 @@ public sealed class ForwardedCallSpec
     }
 
     [Fact]
-    public void Behind_a_node_of_0_4_0_each_address_is_a_client() =>
+    public void A_call_without_a_connection_counts_for_its_address() =>
         Assert.Equal("127.0.0.2", ClientOf($"{Guid.Empty:N} Etcd 127.0.0.2 http -"));
 
     private static string HeaderOf(string connection) => ForwardedCall.Describe(

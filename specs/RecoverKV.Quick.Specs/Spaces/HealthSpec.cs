@@ -88,7 +88,7 @@ public sealed class HealthSpec
         var erased = Space("shop", "a").Delete();
         var report = Report with { Unerased = [erased.Id], Default = new(Guid.Empty) { HasArchive = true } };
         var copies = new RemainingCopies(
-            Survey(report, erased), new(PoolAction.FindCopies, Guid.NewGuid(), "shop") { Nodes = ["a"] });
+            Survey(report, erased), new PoolCommand.FindCopies("shop", ["a"]));
         Assert.Equal(
             [
                 "not checked for copies of shop: s (down, or no longer in the pool)",

@@ -26,7 +26,7 @@ public sealed class MalformedInputsSpec
     [InlineData("space catalogue key", """{"$type":"space","name":"a","nodes":[],"quota":-1}""", "quota")]
     [InlineData("space link call", """{"$type":"sync"}""", "missing")]
     [InlineData("space link response", """{"report":{}}""", "missing")]
-    [InlineData("space link response", """{"report":{"zone":"","ports":[],"replicas":[{},{}]}}""", "twice")]
+    [InlineData("space link response", """{"report":{"zone":"","ports":[],"free":{},"replicas":[{},{}]}}""", "twice")]
     public void Incomplete_JSON_of_key_spaces_is_refused(string target, string json, string problem)
     {
         var refusal = Assert.Throws<JsonException>(() => Named(target).Decode(Encoding.UTF8.GetBytes(json)));

@@ -19,7 +19,7 @@ public sealed class DegradedRepairSpec
 
         await RunAsync($"space restore a {folder.File("a.rkv")} --replace", contact);
         Assert.Contains("saved", await RunAsync("get k --space a", contact));
-        await pool.Admin.SendAsync(new(PoolAction.Undo, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() }, default);
+        await pool.Admin.SendAsync(new PoolCommand.Undo("a"), default);
         await pool["node2"].StartAsync();
 
         Assert.Equal(3, (await pool.NodesOfAsync("a")).Length);

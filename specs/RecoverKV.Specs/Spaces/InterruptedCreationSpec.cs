@@ -43,11 +43,10 @@ public sealed class InterruptedCreationSpec
         var (host, id) = (pool.Nodes[0].Server.Spaces.Host, Guid.NewGuid());
         NodeCall call =
             restores ? new NodeCall.Upload(id, 0, [1]) : new NodeCall.Prepare(id, 0, null, null, false, null);
-        var command = new PoolCommand(restores ? PoolAction.BeginRestore : PoolAction.Create, Guid.NewGuid(), "a")
-        {
-            SpaceId = id,
-            Options = new SpaceOptions { QuotaBytes = 16 * TestPool.MiB },
-        };
+        var setup = new PoolCommand.Choices(new SpaceOptions { QuotaBytes = 16 * TestPool.MiB });
+        PoolCommand command = restores
+            ? new PoolCommand.BeginRestore("a", setup) { SpaceId = id }
+            : new PoolCommand.Create("a", setup) { SpaceId = id };
 
         var early = host.CallAsync(host.Settings.Self, call, TimeSpan.FromMinutes(1), default);
         await pool.Admin.SendAsync(command, default);

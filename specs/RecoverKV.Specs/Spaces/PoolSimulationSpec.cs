@@ -80,7 +80,7 @@ public sealed class PoolSimulationSpec
     {
         var report = new NodeReport(0, "", 1L << 40, 0, [], []) { Free = new(1 << 30, 1 << 30) };
         var node = new SurveyedNode(new("n1", "n1:1", ""), true, report);
-        var restore = new PoolCommand(PoolAction.BeginRestore, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+        var restore = new PoolCommand.BeginRestore("a");
         var changes = new CatalogueEditor(new(Catalogue.Empty, [node]), restore with { FileBytes = 10 << 20 }).Edit();
 
         var catalogue = Catalogue.Empty.With(Catalogue.Empty.Next(Guid.NewGuid(), changes));
@@ -99,7 +99,7 @@ public sealed class PoolSimulationSpec
             new(node, $"{node}:1", ""), true,
             report with { Orphans = [new(kept, false, node == "n1" ? 20_000_000 : 100_000)] }));
         var survey = new PoolSurvey(Catalogue.Empty, [.. nodes]);
-        var undo = new PoolCommand(PoolAction.Undo, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+        var undo = new PoolCommand.Undo("a");
 
         var plan = Revival.Begin(survey, undo).Plan(survey, undo);
 
@@ -132,7 +132,7 @@ public sealed class PoolSimulationSpec
 
         Assert.Empty(world.Violations);
 
-        PoolCommand New(PoolAction action) => client.New(action, "a") with { SpaceId = world.Random.Guid() };
+        PoolWire New(PoolAction action) => client.New(action, "a") with { SpaceId = world.Random.Guid() };
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class PoolSimulationSpec
         var kept = space.Delete() with { Kept = new(space, StoreState.Deleted, default, DateTimeOffset.MaxValue) };
         var report = new NodeReport(0, "", 0, 0, [], []) { Default = new(Guid.Empty), Orphans = [new(kept, false)] };
         var survey = new PoolSurvey(Catalogue.Empty, [new(new("n1", "n1:1", ""), true, report)]);
-        var undo = new PoolCommand(PoolAction.Undo, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() };
+        var undo = new PoolCommand.Undo("a");
 
         Assert.Contains("only 1 of the 3", Revival.Begin(survey, undo).Forecast(survey, undo));
     }

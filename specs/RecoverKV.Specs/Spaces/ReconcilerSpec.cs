@@ -14,8 +14,8 @@ public sealed class ReconcilerSpec
     {
         var pool = new SimulatedPool();
         pool.AddNodes(3);
-        pool.Run(new(PoolAction.Create, default, "a") { SpaceId = Guid.NewGuid(), Options = new() { Replicas = 1 } });
-        pool.Run(new(PoolAction.Move, default, "a") { Node = "n0", To = "n1" });
+        pool.Run(new PoolCommand.Create("a", new(new SpaceOptions { Replicas = 1 })));
+        pool.Run(new PoolCommand.Move("a", "n0", "n1"));
 
         Assert.Equal(
             ["n0", "n1"],
@@ -29,12 +29,12 @@ public sealed class ReconcilerSpec
         _pool.AddSpaces(5000);
         _pool.AddNodes(1);
 
-        Assert.InRange(_pool.Run(new PoolCommand(PoolAction.Rebalance, default)).Count, 50, 400);
+        Assert.InRange(_pool.Run(new PoolCommand.Rebalance()).Count, 50, 400);
         _pool.Settle();
         var loads = _pool.Survey().DescribeNodes().ConvertAll(node => node.ReservedBytes);
         Assert.InRange((double)loads.Max() / loads.Min(), 1, 1.1);
 
-        _pool.Run(new PoolCommand(PoolAction.Drain, default) { Node = "n7" });
+        _pool.Run(new PoolCommand.Drain("n7"));
         _pool.Dead.Add("n50");
         _pool.Settle(Soon);
 
@@ -52,7 +52,7 @@ public sealed class ReconcilerSpec
         Assert.All(_pool.Survey().DescribeNodes(), node => Assert.Equal((15, 5), (node.Replicas, node.Sequencers)));
         AssertSpread();
         Assert.Equal(SpaceError.NoCapacity, Assert.Throws<SpaceException>(() => Create("more")).Reason);
-        Assert.Empty(_pool.Run(new PoolCommand(PoolAction.Rebalance, default)));
+        Assert.Empty(_pool.Run(new PoolCommand.Rebalance()));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class ReconcilerSpec
         _pool.AddNodes(3);
         Create("a");
         var old = _pool.Catalogue;
-        _pool.Run(new PoolCommand(PoolAction.Delete, default, "a"));
+        _pool.Run(new PoolCommand.Delete("a"));
         var (again, now) = (Create("a"), _pool.Catalogue);
 
         Assert.Same(now, now.With(old.After(0)));
@@ -115,7 +115,7 @@ public sealed class ReconcilerSpec
 
     private SpaceRecord Create(string name)
     {
-        _pool.Run(new PoolCommand(PoolAction.Create, default, name) { SpaceId = Guid.NewGuid() });
+        _pool.Run(new PoolCommand.Create(name));
         return _pool.Catalogue.Spaces[name];
     }
 

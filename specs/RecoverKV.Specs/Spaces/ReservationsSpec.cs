@@ -27,8 +27,9 @@ public sealed class ReservationsSpec
         Assert.Equal(fitting * MiB, Ask(fitting).Quota);
         Assert.Throws<SpaceException>(() => Ask(fitting + 1));
 
-        SpaceRecord Ask(long quota) =>
-            Edit(survey, exists ? PoolAction.Update : PoolAction.Create, exists ? "a" : "b", quota * MiB);
+        SpaceRecord Ask(long quota) => Edit(
+            survey,
+            exists ? new PoolCommand.Update("a", Quota(quota)) : new PoolCommand.Create("b", new(Quota(quota))));
     }
 
     [Fact]
@@ -43,15 +44,16 @@ public sealed class ReservationsSpec
     public void A_replacement_keeps_its_nodes_even_one_that_is_down_but_a_larger_quota_must_fit()
     {
         var survey = Survey(0, 0, 0, down: "n1");
+        var replace = new PoolCommand.BeginRestore("a", Replaces: true);
 
-        Assert.Equal(["n2", "n3", "n1"], Edit(survey, PoolAction.BeginReplace, "a", null).Nodes);
-        Assert.Throws<SpaceException>(() => Edit(survey, PoolAction.BeginReplace, "a", 65 * MiB));
+        Assert.Equal(["n2", "n3", "n1"], Edit(survey, replace).Nodes);
+        Assert.Throws<SpaceException>(() => Edit(survey, replace with { Setup = new(Quota(65)) }));
     }
 
     [Fact]
     public void An_overbooked_node_gets_no_data_for_which_it_lacks_the_memory()
     {
-        var drain = new PoolCommand(PoolAction.Drain, Guid.NewGuid()) { Node = "n1" };
+        var drain = new PoolCommand.Drain("n1");
 
         Assert.Equal(2, new CatalogueEditor(Survey(Plenty, Plenty, 20 * MiB), drain).Edit().Count);
         Assert.Contains(
@@ -59,11 +61,10 @@ public sealed class ReservationsSpec
             Assert.Throws<SpaceException>(new CatalogueEditor(Survey(Plenty, Plenty, 9 * MiB), drain).Edit).Message);
     }
 
-    private static SpaceRecord Edit(PoolSurvey survey, PoolAction action, string name, long? quota)
-    {
-        var command = new PoolCommand(action, Guid.NewGuid(), name) { Options = new() { QuotaBytes = quota } };
-        return (SpaceRecord)new CatalogueEditor(survey, command with { SpaceId = Guid.NewGuid() }).Edit().Single();
-    }
+    private static SpaceOptions Quota(long mebibytes) => new() { QuotaBytes = mebibytes * MiB };
+
+    private static SpaceRecord Edit(PoolSurvey survey, PoolCommand command) =>
+        (SpaceRecord)new CatalogueEditor(survey, command).Edit().Single();
 
     private static PoolSurvey Survey(long memory, long disk, long freeMemory, string down = "")
     {

@@ -41,7 +41,7 @@ internal sealed class SimulatedPool
 
     public List<SpaceMove> Run(PoolCommand command)
     {
-        var editor = new CatalogueEditor(Survey(), command with { Token = Guid.NewGuid() });
+        var editor = new CatalogueEditor(Survey(), command);
         Commit(editor.Edit());
         foreach (var space in Spaces.Where(space => space.Phase == SpacePhase.Founding))
         {
@@ -63,7 +63,10 @@ internal sealed class SimulatedPool
             .. Catalogue.Nodes.Values.Select(node => Dead.Contains(node.Name) || Slandered.Contains(node.Name)
                 ? new SurveyedNode(node, true, null, "down", TimeSpan.FromHours(1))
                 : new SurveyedNode(
-                    node, true, new(Catalogue.Version, node.Zone, Capacity, 0, [], [.. reports[node.Name]]))),
+                    node, true, new(Catalogue.Version, node.Zone, Capacity, 0, [], [.. reports[node.Name]])
+                    {
+                        Free = new(Capacity, long.MaxValue, long.MaxValue),
+                    })),
         ]);
     }
 

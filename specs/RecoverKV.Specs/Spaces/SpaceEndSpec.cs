@@ -20,9 +20,9 @@ public sealed class SpaceEndSpec
         await client.PutAsync("k", "later");
 
         await Assert.ThrowsAsync<SpaceException>(
-            () => pool.Admin.ReplaceSpaceAsync("a", new MemoryStream(bytes[..5000])));
+            () => pool.Admin.UploadAsync(new("a", Replaces: true), new MemoryStream(bytes[..5000]), 0, default));
         Assert.Equal("later", (await client.GetAsync("k")).Text);
-        await pool.Admin.ReplaceSpaceAsync("a", new MemoryStream(bytes), 100);
+        await pool.Admin.UploadAsync(new("a", Replaces: true), new MemoryStream(bytes), 100, default);
 
         Assert.Equal("saved", (await (await pool.ConnectAsync("a")).GetAsync("k")).Text);
         using var etcd = new Etcd.EtcdClient(port + 1);
@@ -39,7 +39,7 @@ public sealed class SpaceEndSpec
         var tenants = await Tenants.CreateAsync(pool, "a:node2");
 
         await pool.Admin.SendAsync(
-            new PoolCommand(PoolAction.BeginReplace, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() }, default);
+            new PoolCommand.BeginRestore("a", Replaces: true), default);
         Assert.Contains("being replaced", await tenants.RunAsync("space delete a --confirm a", 3));
         await tenants.UntilReadyAsync();
         await tenants.CheckAsync();

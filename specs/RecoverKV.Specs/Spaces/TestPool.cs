@@ -120,9 +120,8 @@ internal sealed class TestPool : IAsyncDisposable
     /// <summary>Erases the only store that is kept for an undo.</summary>
     public async Task EraseKeptAsync()
     {
-        var kept = Assert.Single((await Admin.SendAsync(new(PoolAction.List, Guid.NewGuid()), default)).Kept!);
-        await Admin.SendAsync(
-            new(PoolAction.Delete, Guid.NewGuid(), kept.Name) { Store = $"{kept.Id}", Erases = true }, default);
+        var kept = Assert.Single((await Admin.SendAsync(new PoolCommand.List(), default)).Kept!);
+        await Admin.SendAsync(new PoolCommand.Delete(kept.Name, Erases: true) { Store = $"{kept.Id}" }, default);
     }
 
     public Task UntilEmptyAsync(string node) =>
