@@ -72,9 +72,6 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>Which connections the default space has with a peer.</summary>
     public Func<string, (bool Outgoing, bool Incoming)> LinksWith { get; set; } = static _ => default;
 
-    /// <summary>The peers whose release is too old for this node.</summary>
-    public OutdatedPeers Outdated { get; } = new();
-
     /// <summary>The extra time that connections with slow peers get.</summary>
     public ConnectDelays Delays { get; } = new();
 

@@ -33,8 +33,7 @@ internal static class NodeHandshake
         var request = NewRequest(context, role) with { To = to.Node.Name, Port = port };
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, $"{to}", cancellation).ConfigureAwait(false);
-        objection ??= context.Outdated.ObjectionTo(to.Node.Name);
-        await ProveAsync(stream, incoming, context, $"{to}", request, response, objection, cancellation)
+        await ProveAsync(stream, incoming, context, to, $"{to}", request, response, objection, cancellation)
             .ConfigureAwait(false);
     }
 
@@ -57,8 +56,9 @@ internal static class NodeHandshake
         var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
         var identity = NodeIdentity.Decode(response.Identity)
             ?? throw new IOException($"rejected {address}: {OutdatedPeers.Refusal}");
-        var objection = objectTo(identity.Member) ?? context.Outdated.ObjectionTo(identity.Member.Node.Name);
-        await ProveAsync(stream, incoming, context, address, request, response, objection, cancellation)
+        var objection = objectTo(identity.Member);
+        await ProveAsync(
+                stream, incoming, context, identity.Member, address, request, response, objection, cancellation)
             .ConfigureAwait(false);
         return identity;
     }
@@ -67,12 +67,15 @@ internal static class NodeHandshake
         role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Space: OutdatedPeers.ReleaseMark);
 
     private static async Task ProveAsync(
-        Stream stream, FrameReader incoming, ListenerContext context, string to, HandshakeRequest request,
+        Stream stream, FrameReader incoming, ListenerContext context, Member peer, string to, HandshakeRequest request,
         HandshakeResponse response, string? objection, CancellationToken cancellation)
     {
         var identity = request.AsksIdentity ? response.Identity : default;
         // Releases before 0.3.0 leave the release mark out of their proof.
         if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? OutdatedPeers.Refusal : WrongSecret;
+        if (objection is null && response.Release == 0 && request.Role != Role.Lane
+            && await OutdatedPeers.IsOutdatedAsync(context, peer, cancellation).ConfigureAwait(false))
+            objection = OutdatedPeers.Refusal;
         if (objection is not null)
         {
             // The peer gets the reason for its log. It has not proven that it knows the secret, so it gets nothing
@@ -83,7 +86,8 @@ internal static class NodeHandshake
         }
 
         var proof = new HandshakeResponse(
-            HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce, identity));
+            HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce, identity),
+            Release: OutdatedPeers.OwnRelease);
         await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
         await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
 
@@ -109,7 +113,7 @@ internal static class NodeHandshake
         var identity = request.AsksIdentity ? context.Identity().Encode() : [];
         var response = new HandshakeResponse(
             HandshakeRequest.Version, Nonce: nonce, Proof: context.Proof(accepts: true, request, nonce, identity),
-            Identity: identity);
+            Identity: identity, Release: OutdatedPeers.OwnRelease);
         await Handshake.SendAsync(stream, response.Encode(), cancellation).ConfigureAwait(false);
         if (await Handshake.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false) is not { } frame)
             return "";
@@ -122,7 +126,8 @@ internal static class NodeHandshake
             return WrongSecret;
         }
 
-        if (context.Outdated.ObjectionTo(request) is { } objection) return objection;
+        if (answer.Release == 0 && await OutdatedPeers.IsSenderOutdatedAsync(context, request).ConfigureAwait(false))
+            return OutdatedPeers.Refusal;
         await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), cancellation)
             .ConfigureAwait(false);
         return null;

@@ -1,32 +1,65 @@
-using System.Collections.Concurrent;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Threading;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>Recognizes the nodes of 0.3.0 or earlier by their handshake requests. A node of 0.3.0 responds to a request
-/// as later ones do, so its own requests also decide whether it is connected to. Thread-safe.</summary>
-internal sealed class OutdatedPeers
+/// <summary>Recognizes the nodes of 0.4.0 or earlier. The handshakes of 0.4.0 and 0.5.0 are equal, but their replies to
+/// a node's login differ, so a peer that states no release is asked on a second connection.</summary>
+internal static class OutdatedPeers
 {
     /// <summary>What nodes since 0.4.0 put in the request's field for a key space.</summary>
     public const string ReleaseMark = "*";
 
-    public const string Refusal = "a node of 0.3.0 or earlier cannot work with one of 0.5.0 or later; upgrade all "
-        + "nodes release by release to 0.4.0 first, or stop all nodes and upgrade them together";
+    /// <summary>What this node states in a handshake: 6 for 0.6.</summary>
+    public const int OwnRelease = 6;
 
-    // In milliseconds. A refused node tries again sooner.
-    private const long Remembered = 15_000;
+    public const string Refusal = "a node of 0.4.0 or earlier cannot work with one of 0.6.0 or later; upgrade all "
+        + "nodes release by release to 0.5.0 first, or stop all nodes and upgrade them together";
 
-    private readonly ConcurrentDictionary<string, long> _refusedAt = [];
+    // The field of a login's reply that only 0.3.0 and 0.4.0 set.
+    private const int AcceptsForwarded = 4;
 
-    /// <summary>Takes a request whose sender has proven its id. Returns why it is refused, or null.</summary>
-    public string? ObjectionTo(HandshakeRequest request)
+    /// <summary>Checks a peer that has connected to this node and proven its id.</summary>
+    public static async Task<bool> IsSenderOutdatedAsync(ListenerContext context, HandshakeRequest request)
     {
-        if (request.Space.Length == 0) _refusedAt[request.From] = Environment.TickCount64;
-        else _refusedAt.TryRemove(request.From, out _);
-        return request.Space.Length == 0 ? Refusal : null;
+        if (request.Space.Length == 0) return true;
+        if (request.Role == Role.Lane || context.Find(request.From) is not { } peer) return false;
+        // The peer may have moved. It is asked again before this node connects to it.
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), NodeThreads.Time);
+        return await IsOutdatedAsync(context, peer, limit.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Why a connection to this node is given up; null if it is not.</summary>
-    public string? ObjectionTo(string node) =>
-        _refusedAt.TryGetValue(node, out var at) && Environment.TickCount64 - at < Remembered ? Refusal : null;
+    /// <summary>False without a reply, so that a node of 0.5.0 with too many clients keeps its peers.</summary>
+    public static async Task<bool> IsOutdatedAsync(ListenerContext context, Member peer, CancellationToken limit)
+    {
+        try
+        {
+            var (_, stream, incoming) = await PeerConnector.OpenBareAsync(context, peer, limit).ConfigureAwait(false);
+            using (incoming)
+            await using (stream.ConfigureAwait(false))
+            {
+                var frame = await AskAsync(new HandshakeRequest(Role.Client, IsFront: true).Encode())
+                    .ConfigureAwait(false);
+                if (HandshakeResponse.Decode(frame) is not { Version: > 0 } welcome) return false;
+                var login = new Delegation(Principal.Node, ClusterSecret.ForDelegation(context.Settings))
+                    .Request(peer.Endpoint, welcome.Nonce.Span);
+                frame = await AskAsync([.. ClientCodec.Head(login), .. ClientCodec.Encode(login).ToArray()])
+                    .ConfigureAwait(false);
+                return frame is [2, (byte)'I', (byte)'R', .. var body] && new WireMessage(body).Bool(AcceptsForwarded);
+            }
+
+            async Task<byte[]> AskAsync(byte[] request)
+            {
+                await Handshake.SendAsync(stream, request, limit).ConfigureAwait(false);
+                return await Handshake.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false) ?? [];
+            }
+        }
+        catch (Exception e) when (PeerConnector.IsFailure(e) || e is FormatException)
+        {
+            return false;
+        }
+    }
 }

@@ -43,6 +43,15 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 
+    /// <summary>Connects to a node, and leaves the handshake and its time limit to the caller.</summary>
+    public static Task<PeerConnection> OpenBareAsync(ListenerContext context, Member to, CancellationToken limit) =>
+        new PeerConnector(context, default, static _ => { }).OpenAsync(
+            new ContactPoint(to.Host, to.Port), $"{to}", null,
+            (_, _, tls, _) => tls is not null && NodeCredentials.Objection(tls, to.Node.Name) is { } objection
+                ? throw new IOException(objection)
+                : Task.CompletedTask,
+            limit);
+
     /// <summary>Connects to the replica of a known node.</summary>
     /// <param name="to">The peer.</param>
     /// <param name="main">For a side lane, the ends of its main connection. The peer finds that connection by its

@@ -71,7 +71,7 @@ internal sealed class DiskReads(
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
         var (store, request, bytes) = (folder.Store, serve.Request, PeerPartBytes);
-        OwnThread.Run(() => CheckpointReader.Parts(store, request.At, request.After, bytes, request.TakesRows)
+        OwnThread.Run(() => CheckpointReader.Parts(store, request.At, request.After, bytes, inRows: true)
                 .Take(1 + request.More).Select(part => part.Chunk).ToList())
             .PipeTo(self, success: parts => new StateRead(serve, parts), failure: e => new Failed(e, true));
     }

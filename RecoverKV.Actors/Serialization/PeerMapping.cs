@@ -27,7 +27,6 @@ internal static class PeerMapping
             AgreedRound = m.Agreed.Round,
             AgreedSlice = (long)m.Agreed.Slice,
             Slice = m.Slice is { } s ? new() { From = Protobuf.Wrap(s.From), To = Protobuf.Wrap(s.To) } : null,
-            Version = m.Version,
             WantsSurvey = m.WantsSurvey,
             Exclusion = (int)m.Exclusion,
             OffersShortLease = m.OffersShortLease,
@@ -138,7 +137,6 @@ internal static class PeerMapping
             new DataMark(new Uid(m.AgreedAt), (ulong)m.AgreedDigest, m.AgreedRound, (ulong)m.AgreedSlice),
             m.Slice is { } slice ? new StateSlice(slice.From.Memory, slice.To.Memory) : null)
         {
-            Version = m.Version,
             WantsSurvey = m.WantsSurvey,
             Exclusion = (Exclusion)m.Exclusion,
             OffersShortLease = m.OffersShortLease,

@@ -107,9 +107,10 @@ internal sealed record HandshakeRequest(
 /// <param name="Space">The key space of the request. An older node ignores that, and would serve the default
 /// space.</param>
 /// <param name="Redirect">From a node without that space: the addresses of nodes with it, separated by commas.</param>
+/// <param name="Release">Beside a proof: the sender's release, or 0 before 0.6.0.</param>
 internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
-    ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "")
+    ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "", int Release = 0)
 {
     /// <summary>The refusal that is reported for a node whose release predates this handshake.</summary>
     internal const string OlderRelease =
@@ -129,6 +130,7 @@ internal sealed record HandshakeResponse(
         writer.Bytes(5, Identity.Span);
         writer.String(6, Space);
         writer.String(7, Redirect);
+        writer.Int(8, Release);
         return writer.ToArray();
     }
 
@@ -141,7 +143,8 @@ internal sealed record HandshakeResponse(
             var m = new WireMessage(frame);
             var response = new HandshakeResponse(
                 Version: m.Int32(1), Refusal: LogSanitizer.Clean(m.String(2), 300), Nonce: m.Bytes(3),
-                Proof: m.Bytes(4), Identity: m.Bytes(5), Space: m.String(6), Redirect: m.String(7));
+                Proof: m.Bytes(4), Identity: m.Bytes(5), Space: m.String(6), Redirect: m.String(7),
+                Release: m.Int32(8));
             return response.Version >= 0 ? response : null;
         }
         catch (FormatException)

@@ -22,8 +22,8 @@ public sealed record Scenario
     /// changing members.</summary>
     public bool HasFronts => Seed % 16 == 0 || Seed % 32 is >= 18 and <= 23;
 
-    /// <summary>Whether some processes are configured to use only long leases and never rest, or confirm no
-    /// reads, as those of 0.4.0.</summary>
+    /// <summary>Whether some processes are configured to use only long leases and never rest, or lose every
+    /// request to confirm a read.</summary>
     public bool HasOlderNodes { get; init; }
 
     /// <summary>The drill that follows the run, if any.</summary>

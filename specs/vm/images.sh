@@ -49,10 +49,10 @@ make_arm64() {
   rm -rf download tree/lib/modules
 }
 
-# The Debian package of 0.4.0.
-make_release() {
+# The Debian package of the last release.
+make_release_0_5_0() {
   mkdir source
-  git -C "$root" archive 99580e45 | tar -xC source
+  git -C "$root" archive 6aa12d8b | tar -xC source
   RunAnalyzers=false source/packaging/build.sh built
   mv built/*.deb .
   rm -rf source built

@@ -140,10 +140,6 @@ public sealed record Heartbeat(
     StateSlice? Slice = null)
     : PeerMessage(Epoch)
 {
-    /// <summary>R12: the newest peer protocol version that the sequencer reads. A node of 0.4.0 forwards its
-    /// writes over the link between nodes only if this includes forwarding.</summary>
-    internal int Version { get; init; }
-
     /// <summary>R8: whether the members should measure what a write would cost if they led.</summary>
     internal bool WantsSurvey { get; init; }
 
@@ -215,8 +211,7 @@ internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : Pe
 /// <summary>R5: nothing above <paramref name="Index"/> was committed when the request arrived.</summary>
 internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch);
 
-/// <summary>R5: which epoch have you promised? With the number 0, it only renews a read lease. It travels as a ping
-/// that a node of 0.4.0 does not answer.</summary>
+/// <summary>R5: which epoch have you promised? With the number 0, it only renews a read lease.</summary>
 internal sealed record Confirm(long Run, long Number) : PeerMessage(Epoch.Zero)
 {
     /// <summary>The sender's clock, from which a lease counts.</summary>
@@ -302,7 +297,7 @@ public sealed record Compacted(Epoch Epoch, long Id, Uid Checkpoint) : PeerMessa
 /// <param name="After">Where the part before ended; null for the first.</param>
 internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? After) : PeerMessage(Epoch)
 {
-    /// <summary>Whether the receiver knows <see cref="StatePart.Rows"/>, which 0.4.0 does not.</summary>
+    /// <summary>Always set, because a node of 0.5.0 sends <see cref="StatePart.Rows"/> only on request.</summary>
     public bool TakesRows { get; init; }
 
     /// <summary>How many further parts may follow without a request. A node of 0.5.0 sends none.</summary>

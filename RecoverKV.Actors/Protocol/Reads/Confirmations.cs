@@ -32,7 +32,7 @@ internal sealed class Confirmations(ProtocolContext context, ReplicaLog log)
     }
 
     /// <summary>A majority has acknowledged a heartbeat after this replica's clock showed this reading. That confirms
-    /// the earlier requests, which nodes of 0.4.0 do not answer. Only the order of the readings matters.</summary>
+    /// the earlier requests even if it reaches only the sequencer. Only the order of readings matters.</summary>
     public void OnEcho(TimeSpan reading)
     {
         while (_open.TryPeek(out var open) && open.SentAt < reading) Confirmed = _open.Dequeue().Number;

@@ -83,7 +83,6 @@ internal sealed class LedView
             var (run, clock) = Rounds.EchoFor(node);
             var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice)
             {
-                Version = Header.NewestVersion,
                 OffersShortLease = true,
                 Binds = Array.Exists(Followers.InSync, static f => !f.UsesShortLease && f.HasReadings),
                 Rest = rest,

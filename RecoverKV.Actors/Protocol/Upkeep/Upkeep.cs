@@ -18,7 +18,7 @@ internal sealed class Upkeep(
     /// <summary>Whether this node can log the passing of time and expire leases now.</summary>
     public bool CanExpireLeases => leadership.Status is { } status && CanLogTime(status);
 
-    /// <summary>R12: the peer protocol version that all nodes are known to support. It is at least that of 0.4.0,
+    /// <summary>R12: the peer protocol version that all nodes are known to support. It is at least that of 0.5.0,
     /// because older nodes cannot connect. Nodes that are not in-sync count too, because they could not catch up with a
     /// log that has newer commands.</summary>
     public int CommonVersion => context.Nodes.Min(node => _versions.GetValueOrDefault(node, Header.ForwardVersion));

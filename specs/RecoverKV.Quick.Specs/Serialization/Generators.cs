@@ -166,12 +166,11 @@ internal static class Generators
         [typeof(Appended)] = Gen.Select(AnEpoch, AUid, AUid, PeerMessage (e, c, h) => new Appended(e, c, h)),
         [typeof(Commit)] = Gen.Select(AnEpoch, AUid, PeerMessage (e, c) => new Commit(e, c)),
         [typeof(Heartbeat)] = Gen.Select(
-            AnEpoch, Number, AUid, Number, ATime, AMark, ASlice, Gen.Select(Gen.Int[0, 9], Gen.Bool, Gen.Int[0, 2]),
+            AnEpoch, Number, AUid, Number, ATime, AMark, ASlice, Gen.Select(Gen.Bool, Gen.Int[0, 2]),
             PeerMessage (e, r, c, l, f, a, s, p) => new Heartbeat(e, r, c, l, f, a, s)
             {
-                Version = p.Item1,
-                WantsSurvey = p.Item2,
-                Exclusion = (Exclusion)p.Item3,
+                WantsSurvey = p.Item1,
+                Exclusion = (Exclusion)p.Item2,
                 Binds = r % 2 == 0,
             }),
         [typeof(HeartbeatAck)] = Gen.Select(

@@ -109,7 +109,6 @@ public class PeerFormSpec
     [
         new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9))
         {
-            Version = 8,
             WantsSurvey = true,
             Exclusion = Exclusion.Flapping,
         },
@@ -240,8 +239,10 @@ public class PeerFormSpec
             var version = file is "peer-v2.txt" or "peer-v2-transfers.txt" ? 2 : Header.VersionOf(message);
             Assert.Equal(Header with { Version = version }, read.Header);
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
+            // A heartbeat no longer has field 12, the sequencer's version.
+            var sent = message is Heartbeat ? line.Replace("6008", "", StringComparison.Ordinal) : line;
             // What is written in a newer form by now is only read.
-            if (version == Header.VersionOf(message)) Assert.Equal((line, line), (Line(message), Line(read.Message)));
+            if (version == Header.VersionOf(message)) Assert.Equal((sent, sent), (Line(message), Line(read.Message)));
             else Assert.IsType<StatePage>(message);
         }
     }

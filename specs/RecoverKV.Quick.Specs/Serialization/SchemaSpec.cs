@@ -138,7 +138,6 @@ public class SchemaSpec
                         From = ByteString.CopyFrom(m.Slice.From.Span),
                         To = ByteString.CopyFrom(m.Slice.To.Span),
                     },
-                    Version = m.Version,
                     WantsSurvey = m.WantsSurvey,
                     Exclusion = (int)m.Exclusion,
                     Binds = m.Binds,

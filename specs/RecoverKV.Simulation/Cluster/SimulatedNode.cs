@@ -114,7 +114,7 @@ internal sealed class SimulatedNode
     /// <summary>When its clock last jumped ahead; null if it never did.</summary>
     public TimeSpan? ClockJumpedAt { get; private set; }
 
-    /// <summary>Whether its process ignores <see cref="Confirm"/>, as one of 0.4.0 does.</summary>
+    /// <summary>Whether every <see cref="Confirm"/> to it is lost, so that reads depend on echoes.</summary>
     public bool IgnoresConfirm { get; private set; }
 
     public void StopClock() => _clockStoppedAt ??= _cluster.Scheduler.Now;

@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Network;
 public sealed class ConnectionAcceptorSpec : IAsyncLifetime
 {
     private const string OtherSecret = "another secret than theirs";
-    private const string UpgradePath = "to 0.4.0 first, or stop all nodes and upgrade them together";
+    private const string UpgradePath = "to 0.5.0 first, or stop all nodes and upgrade them together";
     private static readonly TimeSpan Limit = BarePeer.Limit;
     private static readonly byte[] Nonce = new byte[16];
     private readonly Neighbours _nodes = new("a", "b", "c");
@@ -73,25 +73,67 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_node_of_0_3_0_is_not_connected_to_until_it_connects_as_a_later_release()
+    [Theory]
+    [InlineData(Role.Node)]
+    [InlineData(Role.Probe)]
+    [InlineData(Role.Pool)]
+    [InlineData(Role.Spaces)]
+    [InlineData(Role.Tunnel)]
+    public async Task A_node_of_0_4_0_is_not_connected_to_until_it_runs_0_5_0(object role)
     {
         using var listener = Listen("b");
-        using var outdated = await GreetWithoutMarkAsync(Role.Node);
-        Assert.Equal(0, (await outdated.WelcomeAsync())!.Version);
+        var (connector, b) = (new PeerConnector(_context, Limit, static _ => { }), _nodes.ListenerContext("b"));
+        foreach (var isOutdated in new[] { true, false })
+        {
+            var connecting = ConnectAndCloseAsync();
+            var (peer, knock) = await BarePeer.AcceptAsync(listener);
+            using var closing = peer;
+            var identity = knock.AsksIdentity ? b.Identity().Encode() : [];
+            var proof = b.Proof(accepts: true, knock, Nonce, identity);
+            await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, "", Nonce, proof, identity).Encode());
+            await AnswerLoginAsync(listener, isOutdated);
+            Assert.Equal(isOutdated ? OutdatedPeers.Refusal : "", (await peer.WelcomeAsync())!.Refusal);
+            if (isOutdated)
+                Assert.Contains(UpgradePath, (await Assert.ThrowsAsync<IOException>(() => connecting)).Message);
+            else
+                await Task.WhenAll(ProveAsync(peer, []), connecting);
+        }
 
+        async Task ConnectAndCloseAsync()
+        {
+            var connection = role is Role.Node
+                ? await connector.ConnectAsync(_nodes["b"])
+                : (await connector.IdentifyAsync(new("127.0.0.1", _nodes["b"].Port), (Role)role)).Connection;
+            await connection.Stream.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_node_of_0_5_0_gets_in_although_its_listed_address_is_silent()
+    {
+        using var listener = Listen("b");
+        await Who_knows_the_secret_gets_in();
+    }
+
+    [Fact]
+    public async Task A_node_that_takes_no_more_clients_is_not_taken_for_outdated()
+    {
+        using var listener = Listen("b");
+        var asking = OutdatedPeers.IsOutdatedAsync(_context, _nodes["b"], default);
+        using var peer = (await BarePeer.AcceptAsync(listener)).Peer;
+        await peer.SendAsync(new HandshakeResponse(0, "this node has too many connections").Encode());
+        Assert.False(await asking.WaitAsync(Limit));
+    }
+
+    [Fact]
+    public async Task A_node_that_states_its_release_is_not_asked()
+    {
+        using var listener = Listen("b");
+        using var peer = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         var associating = AssociateAsync("b");
-        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: false), StringComparison.Ordinal);
-        await AssertFailsAsync(associating, UpgradePath);
-        var probing = new PeerConnector(_context, Limit, static _ => { })
-            .ProbeAsync(new("127.0.0.1", _nodes["b"].Port));
-        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: false), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<IOException>(() => probing);
-
-        using var upgraded = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
-        associating = AssociateAsync("b");
         Assert.Null(await AnswerAsync(listener, isOlder: false));
         await associating;
+        Assert.False(listener.Pending());
     }
 
     [Fact]
@@ -99,7 +141,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     {
         using var peer = await GreetWithoutMarkAsync(Role.Node, _nodes.ListenerContext("b", OtherSecret));
         Assert.Contains("recoverkv.secret", (await peer.WelcomeAsync())!.Refusal, StringComparison.Ordinal);
-        Assert.Null(_context.Outdated.ObjectionTo("b"));
+        await AssertToldOfNobodyAsync();
     }
 
     [Fact]
@@ -561,6 +603,19 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         return await NodeHandshake.AcceptAsync(
             peer.Stream, peer.Incoming, _nodes.ListenerContext("b"), isOlder ? knock with { Space = "" } : knock,
             default);
+    }
+
+    // Takes a node's login as b does with 0.4.0, or else with 0.5.0.
+    private async Task AnswerLoginAsync(TcpListener listener, bool isOutdated)
+    {
+        using var peer = (await BarePeer.AcceptAsync(listener)).Peer;
+        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, Nonce: Nonce).Encode());
+        var login = Assert.IsType<LoginRequest>(ClientCodec.Decode((await peer.NextAsync())!));
+        Assert.Equal(Delegation.Proof(_context.Secret, _nodes["b"].Endpoint, Nonce, Principal.Node), login.Proof);
+        var reply = new LoginReply(LoginStatus.Done);
+        var body = ClientCodec.Encode(reply);
+        body.Bool(4, isOutdated);
+        await peer.SendAsync([.. ClientCodec.Head(reply), .. body.ToArray()]);
     }
 
     private TcpListener Listen(string node)

@@ -72,7 +72,7 @@ public sealed class ProbeSpec : IDisposable
         Assert.Equal(((int)Role.Client, (int)Role.Probe), (knock.Role, knock.NewerRole));
         await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version).Encode());
 
-        Assert.Contains("to 0.4.0 first", (await Assert.ThrowsAsync<IOException>(() => probe)).Message);
+        Assert.Contains("to 0.5.0 first", (await Assert.ThrowsAsync<IOException>(() => probe)).Message);
         Assert.Null(await peer.NextAsync());
     }
 

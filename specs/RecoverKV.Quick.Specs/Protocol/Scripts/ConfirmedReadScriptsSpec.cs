@@ -165,7 +165,19 @@ public sealed class ConfirmedReadScriptsSpec
     }
 
     [Fact]
-    public void Heartbeats_confirm_where_the_peers_run_0_4_0()
+    public void A_member_of_five_that_reaches_only_the_sequencer_serves_reads()
+    {
+        var cluster = new LinkedCores(5);
+        cluster.Put("k");
+        var lost = cluster.Hold(packet => packet is { From: 5, To: not 1 } or { From: not 1, To: 5 });
+        cluster.Wait(2000);
+        cluster.Patience = 400;
+        Assert.True(cluster.Finds(5, "k"));
+        Assert.Contains(lost, packet => packet.Message is Confirm { Number: > 0 });
+    }
+
+    [Fact]
+    public void Heartbeats_confirm_where_the_requests_are_lost()
     {
         var cluster = WithoutLeases();
         var ignored = cluster.Hold(packet => packet.Message is Confirm);

@@ -217,7 +217,7 @@ public sealed class FailOverScriptsSpec
         return cluster;
     }
 
-    // n1 leads a view whose lease time is longer than the setting of the others, as a node of 0.4.0 may.
+    // n1 leads a view whose lease time is longer than the setting of the others.
     private static LinkedCores WithLongLease()
     {
         var cluster = new LinkedCores(3, lease: 20_000);

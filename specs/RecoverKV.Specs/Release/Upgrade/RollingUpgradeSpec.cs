@@ -17,7 +17,7 @@ namespace RecoverKV.Specs.Release;
 [Trait(Tier.Name, Tier.Full)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    private const string UpgradePath = "to 0.4.0 first, or stop all nodes and upgrade them together";
+    private const string UpgradePath = "to 0.5.0 first, or stop all nodes and upgrade them together";
 
     private readonly TemporaryFolder _folder = new();
     private readonly List<ReleasedApplication> _applications = [];
@@ -59,9 +59,16 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public async Task A_pool_of_0_3_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop()
+    public Task A_pool_of_0_3_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop() =>
+        RefuseAndUpgradePoolAsync("0.3.0");
+
+    [EarlierReleaseFact]
+    public Task A_pool_of_0_4_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop() =>
+        RefuseAndUpgradePoolAsync("0.4.0");
+
+    private async Task RefuseAndUpgradePoolAsync(string version)
     {
-        await StartClusterAsync("0.3.0");
+        await StartClusterAsync(version);
         await EnableAuthAsync();
         await CreateSpaceAsync("older");
         await _spaces[0].PutAsync("key", "kept");
@@ -74,16 +81,30 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackAsync("0.4.0");
+    public async Task Nodes_of_0_4_0_and_of_this_release_do_not_join_each_other()
+    {
+        CreateNodes(await EarlierRelease.BuildAsync("0.4.0", _folder));
+        foreach (var joinerIsNew in new[] { true, false })
+        {
+            var (founder, joiner) = joinerIsNew ? (_nodes[0], _nodes[1]) : (_nodes[2], _nodes[3]);
+            founder.Configure([founder]);
+            Start(founder, !joinerIsNew);
+            joiner.ConfigureToJoin(founder);
+            Start(joiner, joinerIsNew);
+            await Poll.UntilAsync(() => founder.Lines.Any(NamesPath) && joiner.Lines.Any(NamesPath));
+            await joiner.StopAsync();
+
+            // The founder is still a majority by itself.
+            _members = [founder];
+            await SucceedsAsync("put key value");
+            await founder.StopAsync();
+        }
+    }
 
     [EarlierReleaseFact]
-    public Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackAsync("0.5.0");
-
-    private async Task UpgradeAndRollBackAsync(string version)
+    public async Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
     {
-        await StartClusterAsync(version);
+        await StartClusterAsync("0.5.0");
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
@@ -144,11 +165,22 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     public void Dispose() => _folder.Dispose();
 
-    private async Task StartClusterAsync(string version)
+    // The table of `status` wraps its lines.
+    private static bool NamesPath(string text) =>
+        string.Join(' ', text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
+            .Contains(UpgradePath, StringComparison.Ordinal);
+
+    private int[] CreateNodes(EarlierRelease release)
     {
-        _release = await EarlierRelease.BuildAsync(version, _folder);
+        _release = release;
         var ports = Ports.Take(10);
         _nodes = [.. ports[..5].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[5 + i], _folder, output))];
+        return ports;
+    }
+
+    private async Task StartClusterAsync(string version)
+    {
+        var ports = CreateNodes(await EarlierRelease.BuildAsync(version, _folder));
         _members = [.. _nodes[..3]];
         foreach (var node in _members)
         {
@@ -185,11 +217,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         // The application counts from zero.
         await _client.DeleteAsync(KeyRange.Prefix("count/"));
         await StartApplicationAsync();
-
-        // The table of `status` wraps its lines.
-        static bool NamesPath(string text) =>
-            string.Join(' ', text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
-                .Contains(UpgradePath, StringComparison.Ordinal);
     }
 
     private async Task RestartSpareAsync(bool upgrade)
