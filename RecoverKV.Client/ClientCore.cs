@@ -73,17 +73,13 @@ internal sealed class ClientCore
                 Map.Offer(replies.View, from);
                 Reads.Receive(replies, from);
                 break;
-            case ScanReply reply:
-                Map.Offer(reply.View, from);
-                PendingRequests.Answer(reply.Id, reply);
-                break;
             case WatchReplies replies:
                 Map.Offer(replies.View, from);
                 Watches.Receive(replies, from);
                 break;
-            case LeaseReply reply:
+            case IReply reply:
                 Map.Offer(reply.View, from);
-                if (!Leases.Receive(reply)) PendingRequests.Answer(reply.Id, reply);
+                if (reply is not LeaseReply leases || !Leases.Receive(leases)) PendingRequests.Answer(reply.Id, reply);
                 break;
             case ClusterView view:
                 from?.Answered(view.Id, now);
@@ -92,26 +88,6 @@ internal sealed class ClientCore
                 if (view.Sequencer is not null && view.Epoch == Map.Table?.View.Epoch
                     && (view.Id == 0 || Map.Table.Sequencer != sequencer))
                     Resume(from, now);
-                break;
-            case NodeStatus status:
-                PendingRequests.Answer(status.Id, status);
-                break;
-            case AdminReply reply:
-                PendingRequests.Answer(reply.Id, reply);
-                break;
-            case PoolReply reply:
-                PendingRequests.Answer(reply.Id, reply);
-                break;
-            case MembershipReply reply:
-                Map.Offer(reply.View, from);
-                PendingRequests.Answer(reply.Id, reply);
-                break;
-            case AccessReply reply:
-                Map.Offer(reply.View, from);
-                PendingRequests.Answer(reply.Id, reply);
-                break;
-            case BackupPart part:
-                PendingRequests.Answer(part.Id, part);
                 break;
             case Unsupported unsupported:
                 PendingRequests.Refuse(from, unsupported.Manifest);

@@ -5,29 +5,9 @@ using static RecoverKV.Client.Contracts.Principal;
 
 namespace RecoverKV.Actors.Access;
 
-/// <summary>Administrative requests in words, as verb phrases for refusals and audit events.</summary>
+/// <summary>Administrative writes in words, as verb phrases for audit events.</summary>
 internal static class ActionText
 {
-    public static string Of(IClientMessage request) => request switch
-    {
-        MembershipRequest change => change.Action switch
-        {
-            MembershipAction.Add => $"add the node {Quote(change.Node)} at {Quote(change.Address)}",
-            MembershipAction.AddObserver => $"add the observer {Quote(change.Node)} at {Quote(change.Address)}",
-            MembershipAction.Promote => $"promote the observer {Quote(change.Node)}",
-            MembershipAction.Remove => $"remove the node {Quote(change.Node)}",
-            MembershipAction.Replace => $"replace the node {Quote(change.Replaces)} by {Quote(change.Node)}",
-            MembershipAction.Update => $"move the node {Quote(change.Node)} to {Quote(change.Address)}",
-            MembershipAction.MoveSequencer => $"move the sequencer to {Quote(change.Node)}",
-            _ => "raise the limits",
-        },
-        BackupRequest => "take a backup",
-        CheckpointNode => "write a checkpoint",
-        StopNode => "stop this node",
-        PartitionNode => "partition this node",
-        _ => "send this request",
-    };
-
     public static string Of(Command? command) => command switch
     {
         Compact compact => FormattableString.Invariant($"compact the key history at revision {compact.Revision}"),

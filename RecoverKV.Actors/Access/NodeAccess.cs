@@ -6,6 +6,7 @@ using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Gateway;
@@ -109,18 +109,8 @@ internal sealed class GatewayLink : IExtension
     private void Received(IClientMessage message)
     {
         if (message is Forwarded forwarded) message = forwarded.Message;
-        var id = message switch
-        {
-            ScanReply page => page.Id,
-            NodeStatus status => status.Id,
-            AccessReply reply => reply.Id,
-            TransactionReply reply => reply.Id,
-            AdminReply reply => reply.Id,
-            MembershipReply reply => reply.Id,
-            ClusterView view => view.Id,
-            _ => 0,
-        };
-        Complete(id, message);
+        if (message is IReply reply) Complete(reply.Id, reply);
+        else if (message is ClusterView view) Complete(view.Id, view);
     }
 
     private void Complete(long id, IClientMessage? reply)

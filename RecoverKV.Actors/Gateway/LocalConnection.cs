@@ -57,11 +57,3 @@ internal sealed class LocalConnection(
         public void Execute() => connection.Send(request);
     }
 }
-
-/// <summary>R14: asks how far the watches of this connection are, without waiting for the periodic report. Only a
-/// <see cref="LocalConnection"/> can send it.</summary>
-internal sealed record WatchProgressRequest : IClientMessage;
-
-/// <summary>R14: the connection takes events again, so its watches need not wait for the next tick. Only a
-/// <see cref="LocalConnection"/> can send it.</summary>
-internal sealed record WatchesResumed : IClientMessage;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 
@@ -15,12 +16,12 @@ namespace RecoverKV.Actors.Gateway;
 /// <param name="gateway">The gateway's context.</param>
 /// <param name="serve">Takes an admitted request with its sender.</param>
 internal sealed class SpaceAdmission(
-    ISpaceHost space, long maxBytes, IActorContext gateway, Action<object, IActorRef> serve)
+    ISpaceHost space, long maxBytes, IActorContext gateway, Action<IClientMessage, IActorRef> serve)
 {
     private const int UnitsPerTurn = 256, SharedForMilliseconds = 60_000;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    private readonly FairQueue<(object Request, IActorRef Sender)> _queue = new(maxBytes);
+    private readonly FairQueue<(IClientMessage Request, IActorRef Sender)> _queue = new(maxBytes);
     private bool _isTurnDue, _isTimerSet, _hasBacklog;
     private string? _lastUser;
     private long _sharedUntil;
@@ -44,7 +45,7 @@ internal sealed class SpaceAdmission(
     }
 
     /// <summary>Returns false for a request that may pass at once.</summary>
-    public bool TryQueue(object request, IActorRef sender)
+    public bool TryQueue(IClientMessage request, IActorRef sender)
     {
         var principal = IConnection.PrincipalOf(sender);
         if (principal == Principal.Node || request is not (WriteBatch or ReadBatch or ScanRequest)) return false;
@@ -93,7 +94,7 @@ internal sealed class SpaceAdmission(
     }
 
     // A whole batch could take several seconds' worth of a limit, and so keep the other users waiting.
-    private static IEnumerable<object> Split(object request, RateLimits limits)
+    private static IEnumerable<IClientMessage> Split(IClientMessage request, RateLimits limits)
     {
         if (limits == default) return [request];
         var size = 1 + (limits.Space > 0 ? limits.Space : limits.User) / 100;
@@ -106,8 +107,8 @@ internal sealed class SpaceAdmission(
         };
     }
 
-    private void Refuse((object Request, IActorRef Sender) waiting) => waiting.Sender.Tell(
-        (space.Limits == default ? RequestRefusal.Busy : RequestRefusal.Limited).To(waiting.Request));
+    private void Refuse((IClientMessage Request, IActorRef Sender) waiting) => waiting.Sender.Tell(
+        waiting.Request.Refusal(space.Limits == default ? RequestRefusal.Busy : RequestRefusal.Limited));
 
     private void See(Principal principal)
     {
@@ -116,7 +117,7 @@ internal sealed class SpaceAdmission(
         _lastUser = principal.Name;
     }
 
-    private bool TryPass(object request, bool isWrite)
+    private bool TryPass(IClientMessage request, bool isWrite)
     {
         if (!_queue.IsEmpty || space.Limits != default) return false;
         if (Environment.TickCount64 >= _sharedUntil) return true;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -27,7 +28,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
     /// been answered here, or comes again as a <see cref="Deferred"/>.</summary>
     public bool Admits(TimeSpan now, IClientMessage request, ReadPoint? waitsFor)
     {
-        var requirement = Requirements.Of(request);
+        var requirement = request.Needs();
         // R15: the sequencer's list of the members is a linearizable read too.
         var isRead = request is AccessRequest || (request is MembershipRequest && core.IsSequencer);
         if (!isRead && requirement is Requirement.Nothing or Requirement.Permissions) return true;
@@ -44,7 +45,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         {
             var reply = serves
                 ? AccessQueries.Answer(state, principal, query)
-                : new AccessReply(query.Id, ReadStatus.NotAlive) { View = view() };
+                : (AccessReply)query.Refusal(RequestRefusal.NotAlive, view())!;
             audit.Replied(principal, IConnection.OriginOf(sender), reply.Error, reply.Text);
             sender.Tell(reply);
             return false;
@@ -55,7 +56,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
             ? new Denial(
                 AccessError.PermissionDenied,
                 "this node is not in sync, so it cannot tell whether a backup needs the role root")
-            : new AccessRules(state, principal).Check(requirement, ActionText.Of(request));
+            : new AccessRules(state, principal).Check(requirement, request.ActionText());
         if (denial is null)
         {
             if (request is CheckpointNode or BackupRequest { After.IsEmpty: true }) Served(request);
@@ -63,7 +64,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         }
 
         audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
-        if (Refusal(request, denial) is { } refusal) sender.Tell(refusal);
+        if (request.Refusal(denial.AsRefusal(), view()) is { } refusal) sender.Tell(refusal);
         return false;
     }
 
@@ -83,16 +84,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
     /// <summary>The host has served a request of the current sender.</summary>
     public void Served(IClientMessage request)
     {
-        if (core.State.Access.IsEnabled && Requirements.Of(request) is Requirement.Root or Requirement.Backup)
-            audit.Administered(IConnection.PrincipalOf(context.Sender), ActionText.Of(request));
+        if (core.State.Access.IsEnabled && request.Needs() is Requirement.Root or Requirement.Backup)
+            audit.Administered(IConnection.PrincipalOf(context.Sender), request.ActionText());
     }
-
-    private IClientMessage? Refusal(IClientMessage request, Denial denial) => request switch
-    {
-        MembershipRequest change =>
-            new MembershipReply(change.Id, MembershipStatus.Invalid, denial.Text, view()) { Error = denial.Error },
-        BackupRequest backup => new BackupPart(backup.Id, -1, default) { Error = denial.Error, Text = denial.Text },
-        CheckpointNode checkpoint => denial.ToAdminReply(checkpoint.Id),
-        _ => null,
-    };
 }

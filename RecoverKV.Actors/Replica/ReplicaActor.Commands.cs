@@ -3,6 +3,7 @@ using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
@@ -11,7 +12,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
 
-// The messages of a replica, by subject. Each handler returns whether it has taken the message.
+// The messages of a replica, by subject. A handler that returns false has not taken the message.
 internal sealed partial class ReplicaActor
 {
     /// <inheritdoc/>
@@ -23,17 +24,15 @@ internal sealed partial class ReplicaActor
         if (!_options.ReadsByMajority && _clocks.Check() is { } missed) OnClockPaused(missed);
         var deferred = message as AccessGate.Deferred;
         message = deferred?.Request ?? message;
-        if (OnRestartCause(message))
+        if (message is IClientMessage request) OnRequest(request, deferred);
+        else if (OnRestartCause(message))
         {
             // The supervisor starts the replica again, with the new limits or from the new checkpoint.
             Context.Stop(Self);
             return;
         }
+        else if (!OnProtocol(message)) OnHost(message);
 
-        // Admission must come before the handlers that serve clients.
-        var isHandled = OnProtocol(message) || OnAdmission(message, deferred) || OnClientRequest(message)
-            || OnStorage(message) || OnAdministration(message);
-        if (!isHandled) Unhandled(message);
         var mayCampaign = _host.Runtime.Campaigns?.Note(message, _core.IsForwarding, Now) == true;
         if (_ticks.IsDueAfter(message, Now) || mayCampaign) Tick(Now);
         CarryOut();
@@ -118,41 +117,15 @@ internal sealed partial class ReplicaActor
         return true;
     }
 
-    // Handles the requests that need no admission, and those that are refused or deferred.
-    private bool OnAdmission(object message, AccessGate.Deferred? deferred)
+    private void OnRequest(IClientMessage request, AccessGate.Deferred? deferred)
     {
-        switch (message)
-        {
-            case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or AccessRequest
-                when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
-                Sender.Tell(refusal, _gateway);
-                break;
-            case WatchProgressRequest:
-                _core.ReportWatchProgress(Caller);
-                break;
-            case WatchesResumed:
-                _core.CatchUpWatches();
-                break;
-            case TransactionQuery query:
-                _transactions.Begin(query);
-                break;
-            case TransactionQueries.Step step:
-                _transactions.Continue(step);
-                break;
-            case PartitionNode partition:
-                // The gateway has checked it.
-                SetPartition(partition);
-                break;
-            case IClientMessage request when !_gate.Admits(Now, request, deferred?.WaitsFor):
-                break;
-            default:
-                return false;
-        }
-
-        return true;
+        if (request.IsForOtherCluster(_folder.Cluster))
+            Sender.Tell(request.Refusal(RequestRefusal.OtherCluster, ViewFor(0)), _gateway);
+        // The gateway has checked a partition, for which the chaos secret can replace the role.
+        else if (request is PartitionNode || _gate.Admits(Now, request, deferred?.WaitsFor)) Serve(request);
     }
 
-    private bool OnClientRequest(object message)
+    private void Serve(IClientMessage message)
     {
         switch (message)
         {
@@ -175,20 +148,49 @@ internal sealed partial class ReplicaActor
             case CancelWatch cancel:
                 _core.CancelWatch(Caller, cancel.Id);
                 break;
+            case WatchProgressRequest:
+                _core.ReportWatchProgress(Caller);
+                break;
+            case WatchesResumed:
+                _core.CatchUpWatches();
+                break;
+            case TransactionQuery query:
+                _transactions.Begin(query);
+                break;
             case LeaseRequest leases:
                 _core.Ask(Now, Caller, leases);
                 break;
-            case ClientConnection.Gone:
-                foreach (var gone in _callers.Gone(Sender)) _core.EndWatches(gone);
+            case MembershipRequest request:
+                var reply = MembershipRequests.Answer(request, _core, Now, ViewFor(0));
+                if (reply.Status == MembershipStatus.Done) _gate.Served(request);
+                Sender.Tell(reply, _gateway);
+                break;
+            case BackupRequest backup:
+                _reads.Serve(Now, backup, Sender);
+                break;
+            case ClusterViewRequest request:
+                _core.SequencerSought(Now);
+                Sender.Tell(ViewFor(request.Id), _gateway);
+                break;
+            case NodeStatusRequest request:
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
+                break;
+            case CheckpointNode request:
+                // A client that asks for a new checkpoint has abandoned its backup of the current one.
+                _reads.EndBackup(Now, Sender);
+                _checkpoints.Ask(request, Sender);
+                break;
+            case PartitionNode partition:
+                SetPartition(partition);
                 break;
             default:
-                return false;
+                Unhandled(message);
+                break;
         }
-
-        return true;
     }
 
-    private bool OnStorage(object message)
+    // From the storage and the other parts around the core.
+    private void OnHost(object message)
     {
         switch (message)
         {
@@ -220,44 +222,18 @@ internal sealed partial class ReplicaActor
             case CheckpointWriter.Failed failed:
                 _checkpoints.Failed(Now, failed.Cause);
                 break;
-            default:
-                return false;
-        }
-
-        return true;
-    }
-
-    private bool OnAdministration(object message)
-    {
-        switch (message)
-        {
-            case MembershipRequest request:
-                var reply = MembershipRequests.Answer(request, _core, Now, ViewFor(0));
-                if (reply.Status == MembershipStatus.Done) _gate.Served(request);
-                Sender.Tell(reply, _gateway);
+            case TransactionQueries.Step step:
+                _transactions.Continue(step);
                 break;
-            case BackupRequest backup:
-                _reads.Serve(Now, backup, Sender);
-                break;
-            case ClusterViewRequest request:
-                _core.SequencerSought(Now);
-                Sender.Tell(ViewFor(request.Id), _gateway);
-                break;
-            case NodeStatusRequest request:
-                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
-                break;
-            case CheckpointNode request:
-                // A client that asks for a new checkpoint has abandoned its backup of the current one.
-                _reads.EndBackup(Now, Sender);
-                _checkpoints.Ask(request, Sender);
+            case ClientConnection.Gone:
+                foreach (var gone in _callers.Gone(Sender)) _core.EndWatches(gone);
                 break;
             case Inspect:
                 Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle, _core.IsResting));
                 break;
             default:
-                return false;
+                Unhandled(message);
+                break;
         }
-
-        return true;
     }
 }

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Timers;

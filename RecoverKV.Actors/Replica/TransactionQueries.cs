@@ -1,25 +1,12 @@
 using Akka.Actor;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
-
-/// <summary>Asks which branches a transaction takes on the key history, and how many keys it deletes there. It changes
-/// nothing, and leaves the results of its reads to scans. Only a <see cref="LocalConnection"/> can send it.</summary>
-/// <param name="Id">Chosen by the sender; the reply carries it.</param>
-/// <param name="Transaction">A transaction that only reads, or one that made the next revision.</param>
-/// <param name="Revision">The revision before it.</param>
-/// <param name="Cancellation">Abandons it.</param>
-internal sealed record TransactionQuery(
-    long Id, Transaction Transaction, long Revision, CancellationToken Cancellation) : IClientMessage;
-
-/// <summary>The reply to a <see cref="TransactionQuery"/>.</summary>
-/// <param name="Id">The id of the query.</param>
-/// <param name="Answer">Its status and outcome; null if the replica is out of service.</param>
-internal sealed record TransactionReply(long Id, WriteAnswer? Answer) : IClientMessage;
 
 /// <summary>Answers <see cref="TransactionQuery"/> messages in steps, between which the replica handles other inputs.
 /// Used by one actor.</summary>

@@ -8,6 +8,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Timers;
 using RecoverKV.Client.Contracts;
@@ -117,9 +118,10 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 
     private void Submit(TimeSpan now, IActorRef sender, WriteBatch writes, string? appliedBy, bool isLast)
     {
-        if (ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal)
+        // The comparison spares nearly every write the search for its rule.
+        if (writes.Cluster != _view.Cluster && writes.IsForOtherCluster(_view.Cluster))
         {
-            sender.Tell(refusal, _gateway);
+            sender.Tell(writes.Refusal(RequestRefusal.OtherCluster, _view), _gateway);
             return;
         }
 

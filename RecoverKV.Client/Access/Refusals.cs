@@ -36,13 +36,7 @@ internal static class Refusals
         WriteReplies replies => Any(replies.Answers.Items(), static answer => answer.Error),
         ReadReplies replies => Any(replies.Answers.Items(), static answer => answer.Error),
         WatchReplies replies => Any(replies.Answers.Items(), static answer => answer.Error),
-        ScanReply reply => NeedsLogin(reply.Error),
-        LeaseReply reply => NeedsLogin(reply.Error),
-        AccessReply reply => NeedsLogin(reply.Error),
-        MembershipReply reply => NeedsLogin(reply.Error),
-        AdminReply reply => NeedsLogin(reply.Error),
-        BackupPart reply => NeedsLogin(reply.Error),
-        PoolReply reply => NeedsLogin(PoolResult.Of(reply).AccessError),
+        IReply reply => NeedsLogin(reply.Error),
         _ => false,
     };
 

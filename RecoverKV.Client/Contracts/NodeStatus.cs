@@ -49,7 +49,7 @@ public sealed record NodeStatus(
     long Id, string Node, string Host, int Port, int ProcessId, NodeMode Mode, long Epoch, bool IsSequencer,
     string? Sequencer, long Uid, long CommittedUid, long Gap, long Keys, string? Reason = null,
     long AppliedUid = 0, long Digest = 0, bool IsAlone = false, Guid Cluster = default, long Revision = 0)
-    : IClientMessage
+    : IClientMessage, IReply
 {
     /// <summary>The <see cref="Reason"/> of a node that is reading its data after its start.</summary>
     internal const string Starting = "the replica is starting";
@@ -101,4 +101,6 @@ public sealed record NodeStatus(
 
         public override int GetHashCode() => 0;
     }
+
+    AccessError IReply.Error => AccessError.None;
 }

@@ -8,6 +8,7 @@ using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;

@@ -109,7 +109,7 @@ internal sealed class LeaseService(
     private void AnswerWhenRenewed(Held held)
     {
         if (machine.Leases.Check(held.Principal, held.Request) is { } denial)
-            context.Emit(new Effect.AnswerLeases(held.Caller, denial.To(held.Request)));
+            context.Emit(new Effect.AnswerLeases(held.Caller, denial.To<LeaseReply>(held.Request)));
         else if (machine.Leases.TryRenew(context.Now, held.Request)) Answer(held);
         else if (TryHold(held)) _awaitingRenewal.Enqueue(held);
     }

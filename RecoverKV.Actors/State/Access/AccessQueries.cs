@@ -10,7 +10,7 @@ internal static class AccessQueries
 
     public static AccessReply Answer(AccessState state, Principal principal, AccessRequest request)
     {
-        if (new AccessRules(state, principal).Check(request) is { } denial) return denial.To(request);
+        if (new AccessRules(state, principal).Check(request) is { } denial) return denial.To<AccessReply>(request);
         var (name, reply) = (request.Name, new AccessReply(request.Id, ReadStatus.Done));
         reply = reply with { IsEnabled = state.IsEnabled, Revision = state.Revision };
         return request.Question switch
@@ -19,10 +19,10 @@ internal static class AccessQueries
             AccessQuestion.Roles => Page(reply, state.Roles.Keys, name),
             AccessQuestion.User => state.Users.TryGetValue(name, out var user)
                 ? reply with { Names = user.Roles, HasPassword = !user.Hash.IsEmpty }
-                : AccessEditor.NoUser(name).To(request),
+                : AccessEditor.NoUser(name).To<AccessReply>(request),
             AccessQuestion.Role => state.Roles.TryGetValue(name, out var role)
                 ? reply with { Permissions = role.Permissions }
-                : AccessEditor.NoRole(name).To(request),
+                : AccessEditor.NoRole(name).To<AccessReply>(request),
             _ => reply,
         };
     }

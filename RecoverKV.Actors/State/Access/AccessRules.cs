@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -67,7 +68,7 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
         var action = request.Command is Compact ? "compact the key history"
             : request.Command is ChangeAccess ? "change users and roles"
             : "make this write";
-        return Check(Requirements.Of(request.Command), action) ?? request.Command switch
+        return Check(request.Command.Needs(), action) ?? request.Command switch
         {
             null => Check(request.Operations, request.ReturnPrevious),
             Transaction transaction => Check(transaction),
@@ -117,7 +118,7 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
     /// <summary>A user may show itself and its own roles.</summary>
     public Denial? Check(AccessRequest request)
     {
-        var requirement = Requirements.Of(request);
+        var requirement = request.Needs();
         var isOwn = request.Question == AccessQuestion.User
             ? Rights?.User?.Name == request.Name
             : Rights?.User?.Roles.Contains(request.Name) == true;

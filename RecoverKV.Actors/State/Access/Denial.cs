@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -13,15 +14,10 @@ internal sealed record Denial(AccessError Error, string Text)
 
     public ReadAnswer To(Read read) => new(read.Id, ReadStatus.Invalid, [], 0, Text) { Error = Error };
 
-    public ScanReply To(ScanRequest scan) =>
-        new(scan.Id, ReadStatus.Invalid, [], default, Text: Text) { Error = Error };
-
-    public LeaseReply To(LeaseRequest request) =>
-        new(request.Id, ReadStatus.Invalid, []) { Error = Error, Text = Text };
-
-    public AccessReply To(AccessRequest request) => new(request.Id, ReadStatus.Invalid) { Error = Error, Text = Text };
-
     public WatchAnswer ToWatch(long id) => new(id, WatchStatus.Invalid, [], 0, Text) { Error = Error };
 
-    public AdminReply ToAdminReply(long id) => new(id, false, Text) { Error = Error };
+    /// <summary>The reply to a request that is denied as a whole.</summary>
+    public TReply To<TReply>(IClientMessage request) => (TReply)request.Refusal(AsRefusal())!;
+
+    public RequestRefusal AsRefusal() => RequestRefusal.Denied(Text, Error);
 }

@@ -37,5 +37,6 @@ internal sealed class Queries(KeyValueState state, int answerBytes)
 
     /// <summary>The next page of a scan.</summary>
     public ScanReply Answer(Principal principal, ScanRequest scan) =>
-        state.RulesFor(principal).Check(scan)?.To(scan) ?? state.Answer(scan, Math.Min(ScanPageBytes, answerBytes));
+        state.RulesFor(principal).Check(scan)?.To<ScanReply>(scan)
+        ?? state.Answer(scan, Math.Min(ScanPageBytes, answerBytes));
 }

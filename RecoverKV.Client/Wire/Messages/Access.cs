@@ -131,7 +131,7 @@ internal sealed record AccessRequest(long Id, AccessQuestion Question, string Na
 /// <summary>The reply to an <see cref="AccessRequest"/>.</summary>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Status">Done, NotAlive, OtherStore, or Invalid with <see cref="Error"/>.</param>
-internal sealed record AccessReply(long Id, ReadStatus Status) : IClientMessage
+internal sealed record AccessReply(long Id, ReadStatus Status) : IReply
 {
     /// <summary>Why the request was refused.</summary>
     public AccessError Error { get; init; }

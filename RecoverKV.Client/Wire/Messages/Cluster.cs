@@ -6,6 +6,16 @@ namespace RecoverKV.Client.Contracts;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientMessage;
 
+/// <summary>The only reply to the request with the same id.</summary>
+internal interface IReply : IClientMessage
+{
+    long Id { get; }
+
+    AccessError Error { get; }
+
+    ClusterView? View => null;
+}
+
 /// <summary>Asks a gateway for its <see cref="ClusterView"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterViewRequest(long Id) : IClientMessage;
@@ -129,13 +139,15 @@ public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After)
 /// <param name="FrameSize">The largest message of that store, in bytes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0)
-    : IClientMessage
+    : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
 
     /// <summary>The same in one line.</summary>
     internal string? Text { get; init; }
+
+    AccessError IReply.Error => Error;
 }
 
 /// <summary>The answer to <see cref="StopNode"/>, <see cref="PartitionNode"/> and
@@ -144,10 +156,12 @@ public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Gui
 /// <param name="Done">Whether it was done, or is under way.</param>
 /// <param name="Text">Why not, or what was done, in one line.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage
+public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
+
+    AccessError IReply.Error => Error;
 }
 
 /// <summary>

@@ -32,11 +32,13 @@ public sealed record LeaseRequest(
 /// <param name="View">Where to go instead, or whose store it is.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseReply(
-    long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null) : IClientMessage
+    long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null) : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
 
     /// <summary>The same in one line.</summary>
     internal string? Text { get; init; }
+
+    AccessError IReply.Error => Error;
 }

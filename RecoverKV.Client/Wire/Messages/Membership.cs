@@ -101,8 +101,8 @@ internal enum MembershipStatus
 /// <param name="Reason">Why the request was refused or has to wait, in one line.</param>
 /// <param name="View">The node's view; null while its replica is out of service.</param>
 internal sealed record MembershipReply(
-    long Id, MembershipStatus Status, string? Reason = null, ClusterView? View = null) : IClientMessage
+    long Id, MembershipStatus Status, string? Reason = null, ClusterView? View = null) : IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
+    public AccessError Error { get; init; }
 }

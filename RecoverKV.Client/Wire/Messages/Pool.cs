@@ -4,4 +4,7 @@ namespace RecoverKV.Client.Contracts;
 internal sealed record PoolRequest(long Id, ReadOnlyMemory<byte> Body) : IClientMessage;
 
 /// <summary>The result of a <see cref="PoolRequest"/>, as JSON.</summary>
-internal sealed record PoolReply(long Id, ReadOnlyMemory<byte> Body) : IClientMessage;
+internal sealed record PoolReply(long Id, ReadOnlyMemory<byte> Body) : IReply
+{
+    AccessError IReply.Error => PoolResult.Of(this).AccessError;
+}

@@ -110,11 +110,13 @@ public sealed record ScanRequest(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
-    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage
+    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage, IReply
 {
     /// <summary>The page of the history, if it was asked for and the node supports that.</summary>
     internal HistoryPage? History { get; init; }
 
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
+
+    AccessError IReply.Error => Error;
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Spaces;
@@ -20,7 +20,7 @@ internal static class MemberDryRun
             throw Refusal(
                 MembershipStatus.Invalid,
                 "the pool places the replicas of a key space; its administrator can use `recoverkv space move`");
-        await AccessDryRun.RequireRootAsync(client, ActionText.Of(request), cancellation);
+        await AccessDryRun.RequireRootAsync(client, request.ActionText(), cancellation);
         var vacated = await PlanMovesAsync(terminal, client, request, cancellation);
         var view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
         if (MembershipRequests.Check(ref request, view, isFromCatalogue: false) is { } problem)
@@ -33,7 +33,7 @@ internal static class MemberDryRun
         {
             Details =
             [
-                ("change", ActionText.Of(request)),
+                ("change", request.ActionText()),
                 .. moves.Select(move => ("moves", $"the key space {move.Space} from {move.From} to {move.To}")),
             ],
             Warnings = vacated.Warnings ?? [],

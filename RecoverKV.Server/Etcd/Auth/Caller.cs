@@ -1,7 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Actors.Access;
-using RecoverKV.Actors.Replica;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Grpc.Core;
 using RecoverKV.Actors.Access;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Etcd;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Web;
 

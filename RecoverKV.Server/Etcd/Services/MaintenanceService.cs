@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Grpc.Core;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Web;

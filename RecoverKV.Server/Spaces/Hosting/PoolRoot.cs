@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;

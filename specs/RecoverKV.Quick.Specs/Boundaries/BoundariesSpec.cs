@@ -17,20 +17,22 @@ public sealed partial class BoundariesSpec
             ("Logs", "Output"),
             ("Threading", ""),
             ("Monitoring", ""),
-            ("State", "Primitives Schema"),
+            ("Requests", ""),
+            ("State", "Primitives Schema Requests"),
             ("Protocol", "Primitives Logs State"),
             ("Serialization", "Primitives Schema State Protocol"),
             ("Configuration", "Common Logs State Protocol Serialization"),
             ("Timers", "Logs Threading"),
             ("Storage", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration"),
             ("Network", "Common Schema Logs Threading Monitoring Protocol Configuration Storage"),
-            ("Access", "Logs Monitoring State Configuration Network"),
+            ("Access", "Logs Monitoring Requests State Configuration Network"),
             ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Timers Storage Network "
-                + "Access"),
+                + "Access Requests"),
             ("Listener", "Logs Threading Monitoring Protocol Configuration Network Access Gateway"),
-            ("Sequencing", "Primitives Logs Monitoring Protocol Serialization Configuration Timers Access Gateway"),
+            ("Sequencing", "Primitives Logs Monitoring Protocol Serialization Configuration Timers Access Gateway "
+                + "Requests"),
             ("Replica", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration "
-                + "Timers Storage Network Access Gateway Sequencing"),
+                + "Timers Storage Network Access Gateway Sequencing Requests"),
             ("Pool", "Logs Threading Protocol Configuration Network Gateway"),
             (".", "Common Output Logs Threading Monitoring State Protocol Serialization Configuration Storage "
                 + "Network Access Gateway Replica Pool"),
@@ -38,12 +40,11 @@ public sealed partial class BoundariesSpec
         [
             new("NodeAccess", "GatewayLink", "A login waits for the latest users with a read through the gateway."),
             new("ListenerContext", "ISpaceRouter", "The setup of the node's port hands the router to the transport."),
-            new("GatewayActor", "ReplicaActor TransactionQuery TransactionReply",
+            new("GatewayActor FaultInjection", "ReplicaActor",
                 "The two actors exchange messages, which are declared beside the replica."),
-            new("GatewayLink", "TransactionQuery TransactionReply", "It sends these messages to the gateway."),
             new("NodeWriter", "RecoverKvNode ReplicaProgress",
                 "A front outlives restarts of its node, so each write looks up the present replica."),
-            new("SequencerActor SequencerLink", "PeerLinks Callers ClusterIdMismatch",
+            new("SequencerActor SequencerLink", "PeerLinks Callers",
                 "The sequencer is a child of the replica, and reaches peers and clients in the same way."),
         ]);
 

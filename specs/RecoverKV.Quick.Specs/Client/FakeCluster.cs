@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -226,8 +226,8 @@ internal sealed class FakeNode
     private IClientMessage? Answer(IClientMessage message) => message switch
     {
         ClusterViewRequest request => _cluster.View(request.Id),
-        WriteBatch or ReadBatch or ScanRequest
-            when ClusterIdMismatch.Refusal(message, _cluster.Store, () => _cluster.View()) is { } refusal => refusal,
+        WriteBatch or ReadBatch or ScanRequest when message.IsForOtherCluster(_cluster.Store) =>
+            message.Refusal(RequestRefusal.OtherCluster, _cluster.View())!,
         WriteBatch batch when _cluster.Sequencer != Id => new WriteReplies(
             [.. batch.Requests.Select(r => new WriteAnswer(r.Session, r.Number, WriteStatus.NotSequencer, 0, []))],
             _cluster.View()),

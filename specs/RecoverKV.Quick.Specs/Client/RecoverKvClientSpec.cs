@@ -1,4 +1,4 @@
-using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -217,7 +217,8 @@ public sealed class RecoverKvClientSpec
         cluster.Intercept = (node, message, reply) =>
         {
             if (node.Id != "n2") return false;
-            if (ClusterIdMismatch.Refusal(message, stranger.Cluster, () => stranger) is { } refusal) reply(refusal);
+            if (message.IsForOtherCluster(stranger.Cluster))
+                reply(message.Refusal(RequestRefusal.OtherCluster, stranger)!);
             else if (message is ClusterViewRequest request) reply(stranger with { Id = request.Id });
             return true;
         };

@@ -46,6 +46,7 @@ public sealed partial class PuritySpec
     [InlineData("Protocol")]
     [InlineData("State")]
     [InlineData("Primitives")]
+    [InlineData("Requests")]
     public void No_source_file_uses_a_clock_randomness_io_tasks_or_Akka(string folder) =>
         Assert.Empty(Found(folder, Impure()));
 

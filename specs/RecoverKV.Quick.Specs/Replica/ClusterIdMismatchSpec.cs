@@ -1,4 +1,4 @@
-using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Specs.Replica;
@@ -39,9 +39,10 @@ public sealed class ClusterIdMismatchSpec
             Assert.Null(Refusal(new ScanRequest(6, ReadConsistency.Linearizable, default, 9, store)));
         }
 
-        Assert.Null(ClusterIdMismatch.Refusal(new WriteBatch([], Other), Guid.Empty, () => View));
+        Assert.False(new WriteBatch([], Other).IsForOtherCluster(Guid.Empty));
         Assert.Null(Refusal(new NodeStatusRequest(1)));
     }
 
-    private static IClientMessage? Refusal(object message) => ClusterIdMismatch.Refusal(message, Own, () => View);
+    private static IClientMessage? Refusal(IClientMessage request) =>
+        request.IsForOtherCluster(Own) ? request.Refusal(RequestRefusal.OtherCluster, View) : null;
 }

@@ -1,5 +1,5 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -106,7 +106,8 @@ internal sealed partial class LibraryClient
         var node = link.Node;
         link.ToNode(() => node.Input(core =>
         {
-            if (ClusterIdMismatch.Refusal(message, node.Store, () => ViewOf(node, core, 0)) is { } refusal)
+            if (message.IsForOtherCluster(node.Store)
+                && message.Refusal(RequestRefusal.OtherCluster, ViewOf(node, core, 0)) is { } refusal)
                 link.ToClient(() => Received(node, refusal));
             // While a client knows no store it names none; here it never begins with another one's.
             else if (node.IsForeign) link.Break();

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Requests;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Network;
@@ -58,16 +58,16 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
         var requests = Subtypes<IClientMessage>().Except([.. Replies, typeof(Forwarded), typeof(ForwardedWrites)])
             .ToList();
         Assert.All(
-            requests, type => Assert.NotEqual(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
+            requests, type => Assert.NotEqual(Requirement.Unknown, Blank<IClientMessage>(type).Needs()));
         // That one needs a whole server, so SpaceIsolationSpec tries it.
         Assert.Equal([typeof(PoolRequest)], requests.Except(Open).Except(Protected.Select(r => r.GetType())));
-        Assert.All(Replies, type => Assert.Equal(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
+        Assert.All(Replies, type => Assert.Equal(Requirement.Unknown, Blank<IClientMessage>(type).Needs()));
     }
 
     [Fact]
     public void Every_command_has_a_rule_or_is_the_sequencers_own()
     {
-        var own = Subtypes<Command>().Where(type => Requirements.Of(Blank<Command>(type)) == Requirement.Unknown);
+        var own = Subtypes<Command>().Where(type => Blank<Command>(type).Needs() == Requirement.Unknown);
         Assert.Equal([typeof(AdvanceLeaseClock), typeof(EndLeases)], own.OrderBy(type => type.Name));
         Assert.Equal(
             [typeof(GrantLease)], Subtypes<Command>().Except(own).Except(Commands.Select(c => c.GetType())));
