@@ -112,7 +112,7 @@ internal sealed class LeaseExpiry
         [
             .. request.Leases.Select(id =>
                 (request.Question == LeaseQuestion.KeepAlive && !_times.KeepAlive(now, id))
-                || _state.Leases.Find(id) is not { IsEnding: false } lease
+                || _state.Leases.Find(id) is not { } lease
                     ? new LeaseState(id, 0, 0, [])
                     : StateOf(lease, keyBytes)),
         ];

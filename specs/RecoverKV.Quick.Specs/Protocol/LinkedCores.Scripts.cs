@@ -132,10 +132,12 @@ internal sealed partial class LinkedCores
     }
 
     /// <summary>Begins a keep-alive. The function returns its response, once there is one.</summary>
-    public Func<LeaseReply?> BeginKeepAlive(int node, long lease)
+    public Func<LeaseReply?> BeginKeepAlive(int node, long lease) => Begin(node, LeaseQuestion.KeepAlive, lease);
+
+    public Func<LeaseReply?> Begin(int node, LeaseQuestion question, long lease)
     {
         var id = ++_calls;
-        Input(node, (core, now) => core.Ask(now, Cid, new LeaseRequest(id, LeaseQuestion.KeepAlive, [lease])));
+        Input(node, (core, now) => core.Ask(now, Cid, new LeaseRequest(id, question, [lease])));
         return () => Responses<Effect.AnswerLeases>().SingleOrDefault(effect => effect.Reply.Id == id)?.Reply;
     }
 

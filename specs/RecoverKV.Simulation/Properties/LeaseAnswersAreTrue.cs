@@ -31,6 +31,10 @@ internal sealed class LeaseAnswersAreTrue(SimulatedCluster cluster) : Property(c
                 $"{node.Id} says lease {told.Lease} has {string.Join(' ', told.Keys)} of {string.Join(' ', keys)}");
         }
 
+        if (ask.Request.Question == LeaseQuestion.Show)
+            foreach (var gone in reply.Leases.Where(l => l.TimeToLive == 0))
+                Hold(!leases.ContainsKey(gone.Lease), $"{node.Id} denies lease {gone.Lease}, which the log has");
+
         if (ask.Request.Question != LeaseQuestion.List) return;
         var all = leases.Keys.Where(l => l >= ask.Request.Leases[0]);
         Hold(reply.Leases.Select(l => l.Lease).SequenceEqual(all),

@@ -42,6 +42,21 @@ public sealed class ClientLeaseScriptsSpec
     }
 
     [Fact]
+    public void A_lease_is_shown_until_its_expiry_is_committed()
+    {
+        var cluster = WithLease();
+        Assert.True(IsRenewed(cluster));
+        cluster.DiskDelay = _ => 400;
+        cluster.Until(() => Commands(cluster[1].Journal).Any(command => command is EndLeases), within: 2 * Ttl);
+
+        var response = cluster.Begin(1, LeaseQuestion.Show, Id);
+        cluster.Until(() => response() is not null);
+        Assert.True(HasLease(cluster, 1));
+        var shown = Assert.Single(response()!.Leases);
+        Assert.Equal((Ttl, 0), (shown.TimeToLive, shown.Left));
+    }
+
+    [Fact]
     [ScriptOf(InjectedBugs.EndOfAnotherLease)]
     public void The_expiry_of_a_lease_spares_the_next_one_with_its_id()
     {
