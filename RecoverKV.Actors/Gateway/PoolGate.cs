@@ -9,6 +9,9 @@ namespace RecoverKV.Actors.Gateway;
 /// <summary>Passes the pool its commands, and refuses the membership changes that conflict with it.</summary>
 internal sealed class PoolGate(NodeHost host, GatewayRoutes routes, ActorSystem system)
 {
+    public const string PlacedByPool =
+        "the pool places the replicas of a key space; its administrator can use `recoverkv space move`";
+
     public void Handle(PoolRequest request, IActorRef sender)
     {
         if (host.Spaces is { } spaces)
@@ -23,8 +26,7 @@ internal sealed class PoolGate(NodeHost host, GatewayRoutes routes, ActorSystem 
         // A node itself removes only members that are gone.
         if (principal == Principal.Node) return null;
         if (host.Runtime.IsPlacedByPool && change.Action is not (MembershipAction.List or MembershipAction.RaiseLimits))
-            return change.Refusal(RequestRefusal.Denied(
-                "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));
+            return change.Refusal(RequestRefusal.Denied(PlacedByPool));
         // The replica denies other clients.
         var isRoot = new AccessRules(NodeAccess.Of(system).State, principal).Check(Requirement.Root, "") is null;
         return isRoot && routes.Sequencer is not null ? host.Spaces?.Check(change) : null;

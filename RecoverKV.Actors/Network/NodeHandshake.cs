@@ -74,7 +74,7 @@ internal static class NodeHandshake
         // Releases before 0.3.0 leave the release mark out of their proof.
         if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? OutdatedPeers.Refusal : WrongSecret;
         if (objection is null && response.Release == 0 && request.Role != Role.Lane
-            && await OutdatedPeers.IsOutdatedAsync(context, peer, cancellation).ConfigureAwait(false))
+            && await IsOutdatedAsync().ConfigureAwait(false))
             objection = OutdatedPeers.Refusal;
         if (objection is not null)
         {
@@ -90,6 +90,10 @@ internal static class NodeHandshake
             Release: OutdatedPeers.OwnRelease);
         await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
         await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
+
+        Task<bool> IsOutdatedAsync() => request.Role == Role.Probe && to != peer.Endpoint
+            ? OutdatedPeers.AskBrieflyAsync(context, peer)
+            : OutdatedPeers.IsOutdatedAsync(context, peer, cancellation);
 
         bool Proves(HandshakeRequest read) => response.Nonce.Length == NonceBytes && CryptographicOperations
             .FixedTimeEquals(response.Proof.Span, context.Proof(accepts: true, read, response.Nonce, identity));

@@ -26,8 +26,13 @@ internal static class OutdatedPeers
     public static async Task<bool> IsSenderOutdatedAsync(ListenerContext context, HandshakeRequest request)
     {
         if (request.Space.Length == 0) return true;
-        if (request.Role == Role.Lane || context.Find(request.From) is not { } peer) return false;
-        // The peer may have moved. It is asked again before this node connects to it.
+        return request.Role != Role.Lane && context.Find(request.From) is { } peer
+            && await AskBrieflyAsync(context, peer).ConfigureAwait(false);
+    }
+
+    /// <summary>For an address that may be silent. The peer is asked again when this node connects there.</summary>
+    public static async Task<bool> AskBrieflyAsync(ListenerContext context, Member peer)
+    {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), NodeThreads.Time);
         return await IsOutdatedAsync(context, peer, limit.Token).ConfigureAwait(false);
     }

@@ -10,7 +10,6 @@ using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
-using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Timers;

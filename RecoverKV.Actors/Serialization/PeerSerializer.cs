@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
-using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Serialization;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Certificates;
 

@@ -1,5 +1,4 @@
 using RecoverKV.Actors.Protocol.Elections;
-using RecoverKV.Actors.Protocol.Sequencing;
 
 namespace RecoverKV.Actors.Protocol;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Requests;
@@ -16,10 +17,7 @@ internal static class MemberDryRun
         Terminal terminal, ParseResult parsed, RecoverKvClient client, MembershipRequest request,
         CancellationToken cancellation)
     {
-        if (client.Space != SpaceName.Default)
-            throw Refusal(
-                MembershipStatus.Invalid,
-                "the pool places the replicas of a key space; its administrator can use `recoverkv space move`");
+        if (client.Space != SpaceName.Default) throw Refusal(MembershipStatus.Invalid, PoolGate.PlacedByPool);
         await AccessDryRun.RequireRootAsync(client, request.ActionText(), cancellation);
         var vacated = await PlanMovesAsync(terminal, client, request, cancellation);
         var view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
@@ -40,12 +38,7 @@ internal static class MemberDryRun
             WriteDetails = json =>
             {
                 json.WriteString("node", request.Node);
-                json.WriteObjects("moves", moves, move =>
-                {
-                    json.WriteString("space", move.Space);
-                    json.WriteString("from", move.From);
-                    json.WriteString("to", move.To);
-                });
+                json.WriteObjects("moves", moves, move => SpaceText.Write(json, move));
             },
         }.Announce(terminal, parsed);
         return ExitCode.Done;

@@ -23,7 +23,6 @@ internal sealed class KeyLifeOptions
     /// <summary>Adds them to a command.</summary>
     public KeyLifeOptions(Command command)
     {
-        // The name that `etcdctl` has for it.
         _all = [_lease, _timeToLive, _keepLease];
         command.With(_all);
         command.Validators.Add(result =>

@@ -118,12 +118,14 @@ internal static class SpaceText
         moves.Count == 0
             ? "No replica needs to move.\n"
             : string.Concat(moves.Select(move => $"{move.Space}: {move.From} -> {move.To}\n")),
-        (json, move) =>
-        {
-            json.WriteString("space", move.Space);
-            json.WriteString("from", move.From);
-            json.WriteString("to", move.To);
-        });
+        Write);
+
+    public static void Write(Utf8JsonWriter json, SpaceMove move)
+    {
+        json.WriteString("space", move.Space);
+        json.WriteString("from", move.From);
+        json.WriteString("to", move.To);
+    }
 
     public static void Write(Utf8JsonWriter json, SpaceInfo space)
     {

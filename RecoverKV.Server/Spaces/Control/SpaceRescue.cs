@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;

@@ -41,6 +41,23 @@ public sealed class ProbeSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_probe_finds_a_node_of_0_5_0_whose_announced_address_is_silent()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, _nodes["c"].Port);
+        silent.Start();
+        var probe = ConnectAsync(Role.Probe);
+        var (peer, request) = await BarePeer.AcceptAsync(_listener);
+        using var _ = peer;
+        var (nonce, identity) = (new byte[16], new NodeIdentity(_nodes["c"]).Encode());
+        var proof = _nodes.ListenerContext("c").Proof(true, request, nonce, identity);
+        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, "", nonce, proof, identity).Encode());
+
+        Assert.Equal("", (await peer.WelcomeAsync())!.Refusal);
+        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version).Encode());
+        Assert.Equal(_nodes["c"], (await probe).Member);
+    }
+
+    [Fact]
     public async Task The_pool_connects_only_to_the_node_whose_address_it_is()
     {
         var connecting = ConnectAsync(Role.Pool);
