@@ -71,6 +71,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         using var peer = await GreetWithoutMarkAsync((Role)role);
         await AssertRefusedAsync(peer, UpgradePath);
         Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
+        Assert.Equal(_context.Refusal, _context.OutdatedPeer);
     }
 
     [Theory]
