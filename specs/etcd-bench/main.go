@@ -41,6 +41,9 @@ var (
 	roundTrip  = flag.Duration("round-trip", 0, "a delay between the nodes, such as 40ms; not for the native rows")
 	otherPort  = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")
 	firstPort  = flag.Int("port", 23790, "the first port on loopback; each store takes ten")
+	retryAfter = flag.Duration("retry", 0,
+		"during faults, callers repeat an attempt that fails or takes this long, such as 250ms;\n"+
+			"a call then lasts from its first attempt until one succeeds, and fails after 15 s")
 )
 
 var (
@@ -75,8 +78,8 @@ func run() error {
 		return errors.New("-rounds and -seconds must be positive, and -warmup must not be negative")
 	case *keyCount < 1 || *keyCount%100 != 0 || *spaceCount < 1:
 		return errors.New("-keys must be a positive multiple of 100, and -spaces must be positive")
-	case *killCount < 1 || *roundTrip < 0:
-		return errors.New("-kills must be positive, and -round-trip must not be negative")
+	case *killCount < 1 || *roundTrip < 0 || *retryAfter < 0:
+		return errors.New("-kills must be positive, and -round-trip and -retry must not be negative")
 	case *at != "all" && *at != "leader" && *at != "follower":
 		return fmt.Errorf("-at: expected all, leader or follower, got %q", *at)
 	case *hold != "" && (len(selected) != 1 || selected[0].bench != ""):

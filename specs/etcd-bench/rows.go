@@ -58,6 +58,7 @@ var rows = []row{
 	fault("kill-follower", "kill -9 of a follower", aFollower, signalled(syscall.SIGKILL)),
 	fault("freeze-follower", "SIGSTOP of a follower", aFollower, signalled(syscall.SIGSTOP)),
 	fault("kill-leader", "kill -9 of the leader", theLeader, signalled(syscall.SIGKILL)),
+	fault("freeze-leader", "SIGSTOP of the leader", theLeader, signalled(syscall.SIGSTOP)),
 	fault("slow-disks", "Syncs of 1.2 s, and kill -9 of a follower", aFollower, slowDisksAndKill),
 	fault("hung-disk", "The leader's disk hangs", theLeader, hungDisk),
 	fault("loss", "The leader loses 20% of its packets, after 10 s", theLeader, lossyLinks),

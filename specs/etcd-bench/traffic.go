@@ -10,6 +10,9 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
+// callPause separates a caller's calls, and the attempts of a call.
+const callPause = 5 * time.Millisecond
+
 // traffic is four callers for each client, which put and get in turn until they are stopped.
 type traffic struct {
 	sync.Mutex
@@ -39,10 +42,30 @@ func (t *traffic) call(ctx context.Context, client *clientv3.Client, caller int)
 			op = clientv3.OpPut(key(caller), value(i))
 		}
 		limited, cancel := context.WithTimeout(running, 15*time.Second)
-		_, err := client.Do(limited, op)
+		err := retried(limited, *retryAfter, func(attempt context.Context) error {
+			_, err := client.Do(attempt, op)
+			return err
+		})
 		cancel()
 		t.record(begun, err)
-		sleep(5 * time.Millisecond)
+		sleep(callPause)
+	}
+}
+
+// retried repeats a call until it succeeds or ctx ends, and abandons each attempt after limit. With a limit of 0, it
+// makes one attempt.
+func retried(ctx context.Context, limit time.Duration, call func(context.Context) error) error {
+	if limit == 0 {
+		return call(ctx)
+	}
+	for {
+		attempt, cancel := context.WithTimeout(ctx, limit)
+		err := call(attempt)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(callPause)
 	}
 }
 
