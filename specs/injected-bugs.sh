@@ -26,6 +26,6 @@ else
   filter=InjectedBugsSpec
   # The pool simulator has its bug in its own model of a node.
   [ $# -gt 0 ] || filter+='|Early_eviction_is_found'
-  RECOVERKV_SPEC_BUGS=$* dotnet test "$copy/run/$project.dll" --filter "$filter" \
-    --logger 'console;verbosity=detailed' -- RunConfiguration.TreatNoTestsAsError=true
+  RECOVERKV_SPEC_BUGS=$* "$root/.ci/specs" "$copy/specs.trx" "$copy/run/$project.dll" --filter "$filter" \
+    --logger 'console;verbosity=detailed'
 fi

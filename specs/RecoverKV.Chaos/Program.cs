@@ -168,7 +168,7 @@ internal static partial class Program
         try
         {
             var result = await new ChaosRun(options, Console.Out).RunAsync(cancellation);
-            return Report(ChaosReport.Text(options, result), result.Violations, result.Decided);
+            return Report(ChaosReport.Text(options, result), result.Violations, result.Decided, cancellation);
         }
         catch (ChaosException e)
         {
@@ -191,7 +191,8 @@ internal static partial class Program
         {
             var result = await new CrashPointsRun(options, Console.Out).RunAsync(cancellation);
             return Report(
-                CrashPointsReport.Text(options, result), result.Violation is { } violation ? [violation] : []);
+                CrashPointsReport.Text(options, result), result.Violation is { } violation ? [violation] : [],
+                isDecided: true, cancellation);
         }
         catch (ChaosException e)
         {
@@ -205,7 +206,7 @@ internal static partial class Program
         {
             var run = new WatchersRun(TimeSpan.FromSeconds(parsed.GetValue(Stop)), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
-            return Report(text, violations);
+            return Report(text, violations, isDecided: true, cancellation);
         }
         catch (ChaosException e)
         {
@@ -220,7 +221,7 @@ internal static partial class Program
             var (text, violations) = await RecipesRun.RunAsync(
                 TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Port),
                 Console.Out, cancellation);
-            return Report(text, violations);
+            return Report(text, violations, isDecided: true, cancellation);
         }
         catch (ChaosException e)
         {
@@ -238,7 +239,7 @@ internal static partial class Program
                 TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Steps) ?? [],
                 parsed.GetValue(Archive), Console.Out);
             var (text, findings) = await run.RunAsync(owner, cancellation);
-            return Report(text, findings.Violations, findings.Outcome.IsDecided);
+            return Report(text, findings.Violations, findings.Outcome.IsDecided, cancellation);
         }
         catch (ChaosException e)
         {
@@ -247,18 +248,23 @@ internal static partial class Program
     }
 
     /// <summary>Prints the results of a run, and returns its exit code.</summary>
-    private static int Report(string text, IReadOnlyList<string> violations, bool isDecided = true)
+    private static int Report(
+        string text, IReadOnlyList<string> violations, bool isDecided, CancellationToken cancellation)
     {
         if (ReportedErrors.Read(ReportedErrors.Files()) is [_, ..] errors)
         {
             violations = [.. violations, .. errors];
-            text = Regex.Replace(text, @"\| Outcome \|.*", "| Outcome | **errors were reported** |");
+            text = WithOutcome(text, "errors were reported");
         }
 
-        Console.WriteLine(text);
+        var outcome = new RunOutcome(violations.Count, isDecided, cancellation.IsCancellationRequested);
+        Console.WriteLine(outcome.IsInterrupted ? WithOutcome(text, outcome.ToString()) : text);
         foreach (var violation in violations) Console.Error.WriteLine("VIOLATION: " + violation);
-        return new RunOutcome(violations.Count, isDecided).ExitCode;
+        return outcome.ExitCode;
     }
+
+    private static string WithOutcome(string report, string outcome) =>
+        Regex.Replace(report, @"\| Outcome \|.*", $"| Outcome | **{outcome}** |");
 
     /// <summary>The kinds that an option names; null: all.</summary>
     private static bool TryKinds<T>(ParseResult parsed, Option<string?> option, out List<T>? kinds)
@@ -287,7 +293,8 @@ internal static partial class Program
         var keys = parsed.GetValue(Keys);
         try
         {
-            return Report(await measure(new SizeRun(keys, Console.Out, cancellation)), []);
+            var text = await measure(new SizeRun(keys, Console.Out, cancellation));
+            return Report(text, [], isDecided: true, cancellation);
         }
         catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)
         {
@@ -302,7 +309,7 @@ internal static partial class Program
         {
             var (text, holds) = await new ConnectionFloodRun(
                 parsed.GetValue(Idle), parsed.GetValue(Noisy), parsed.GetValue(Files), tls, Console.Out).RunAsync();
-            return Report(text, holds ? [] : ["see the table above"]);
+            return Report(text, holds ? [] : ["see the table above"], isDecided: true, cancellation);
         }
         catch (ChaosException e)
         {

@@ -3,6 +3,7 @@
 # Usage: specs/consumers/run.sh PACKAGES [PORT]
 set -euo pipefail
 packages=$(realpath "$1") port=${2:-14761}
+root=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cp -R "$(dirname "$0")"/*/ "$work"
@@ -43,6 +44,6 @@ none AspNetCore RecoverKV.Client.{Akka,Extensions,DistributedLock}.nuspec
 
 dotnet publish Native -o native -v quiet
 dotnet run --project Web -- "$port" "$work/native/Native"
-dotnet test Tests
+"$root/.ci/specs" "$work/tests.trx" Tests
 # A pre-release, or a library of a later .NET.
 none '^    "([^"/]+/[0-9.]+-|(Microsoft\.(Data|Extensions)|System)[^"/]*/1[1-9]\.)' ./*/obj/project.assets.json

@@ -36,7 +36,9 @@ part_specs() {
   cd "$out/specs"
   timeout 30m "$windows" xunit.console.exe $specs.dll -nocolor -noautoreporters -xml ../specs.xml 2>&1 \
     | cat > ../xunit.log
-  [ -s ../specs.xml ] || { tail -n 40 ../xunit.log; echo "not ok - the specs did not run to their end"; return 1; }
+  # After Ctrl-C, the runner still writes the results that it has.
+  [ -s ../specs.xml ] && ! grep -qF 'Canceling...' ../xunit.log \
+    || { tail -n 40 ../xunit.log; echo "not ok - the specs did not run to their end"; return 1; }
   "$here/verdict.py" ../specs.xml "$out/controls/controls.dll" "$windows"
 }
 

@@ -11,12 +11,14 @@ public sealed class ReleaseCheckSpec : IDisposable
     private const string Remedy = "apt-get install python3";
 
     // A check fails if TestResults/fail-CHECK exists. With TestResults/kill-CHECK, it kills the command, once.
+    // It also runs the script TestResults/do-CHECK, once.
     private const string Full = """
         #!/bin/sh
         if [ "$1" = --list ]; then shift; [ $# -gt 0 ] || set -- gate one two; echo "$@"; exit; fi
         echo "$1" >> TestResults/ran
         [ -f "$PACKAGES/SHA256SUMS" ] && [ -f "$RECOVERKV_SPEC_NATIVE" ] || exit 1
         if [ -e "TestResults/kill-$1" ]; then rm "TestResults/kill-$1"; kill -9 $PPID; fi
+        if [ -e "TestResults/do-$1" ]; then mv "TestResults/do-$1" TestResults/script; . TestResults/script; fi
         [ ! -e "TestResults/fail-$1" ]
         """;
 
@@ -103,6 +105,53 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Equal(["gate **not run**", $"one passed {commit} {commit}", "two **not run**"], Rows());
     }
 
+    [ProgramFact("python3", Remedy)]
+    public async Task A_check_keeps_its_earlier_attempts_and_their_logs()
+    {
+        var commit = await CreateAsync();
+        Write("TestResults/do-one", "echo the cause; exit 1");
+        Assert.Equal((1, "build gate one two"), await RunAsync());
+        Write("TestResults/kill-gate", "");
+        Assert.Equal((137, "gate"), await RunAsync("gate", "one"));
+        Write("TestResults/kill-one", "");
+        Assert.Equal((137, "gate one"), await RunAsync());
+
+        Assert.Equal((0, "one two"), await RunAsync("one", "two", "one"));
+
+        Assert.Equal(
+            [$"interrupted at {commit}", $"failed at {commit}, interrupted at {commit}", ""],
+            Cells().Select(cells => cells[7]));
+        Assert.Equal("the cause\n", File.ReadAllText(_folder.File("TestResults/release/one.1.log")));
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task A_signal_ends_the_check_which_has_neither_passed_nor_failed()
+    {
+        var commit = await CreateAsync();
+        Assert.Equal((0, "build gate"), await RunAsync("gate"));
+        foreach (var signal in new[] { "INT $PPID", "TERM $PPID", "HUP $PPID", "TERM $$" })
+        {
+            // This harness leaves the process group, and exits with 0 when it is stopped.
+            Write("TestResults/do-one", $"""
+                setsid sh -c "trap 'echo stopped >> TestResults/ran; exit 0' TERM; sleep 30 & kill -{signal}; wait"
+                """);
+
+            Assert.Equal((130, "one stopped"), await RunAsync());
+            Assert.Equal([$"one **interrupted** {commit} {commit}", "two **not run**"], Rows()[1..]);
+        }
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task Named_checks_can_run_in_stretches()
+    {
+        await CreateAsync();
+
+        Assert.Equal((1, "build two"), await RunAsync("--resume", "--start-within", "0", "two", "one"));
+        Assert.Equal((0, "one"), await RunAsync("--resume", "--start-within", "0", "two", "one"));
+        Assert.Equal((0, "gate"), await RunAsync());
+        Assert.All(Cells(), cells => Assert.Equal("", cells[7]));
+    }
+
     [LinuxFact]
     public async Task Every_listed_check_exists_and_an_unknown_one_is_refused()
     {
@@ -114,6 +163,22 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.All(checks, check => Assert.Contains($"\n{check}() {{", script, StringComparison.Ordinal));
         Assert.Equal("flood-plain\nflood-tls\n", await Commands.RunAsync(full, "--list", "flood"));
         Assert.Equal(2, (await Commands.TryAsync(full, "flo")).Code);
+    }
+
+    [LinuxFact]
+    public async Task A_test_run_that_exits_with_0_passes_only_with_complete_results()
+    {
+        const string complete = "<ResultSummary outcome=\"Completed\">", passed = "outcome=\"Passed\"";
+        var results = _folder.File("specs.trx");
+        foreach (var (text, code) in new[] { (complete + passed, 0), (null, 130), (passed, 130), (complete, 1) })
+        {
+            Write("dotnet", "#!/bin/sh\n" + (text is null ? "" : $"echo '{text}' > '{results}'"));
+
+            var run = await Commands.TryAsync(
+                "env", $"PATH={_folder.Path}:/usr/bin:/bin", Path.Combine(Repository.Root, ".ci", "specs"), results);
+
+            Assert.Equal(code, run.Code);
+        }
     }
 
     private async Task<string> CreateAsync()
@@ -149,16 +214,15 @@ public sealed class ReleaseCheckSpec : IDisposable
     private async Task<(int Code, string Ran)> RunAsync(params string[] checks)
     {
         Write("TestResults/ran", "");
-        var (code, _, _) = await Commands.TryAsync(["python3", _folder.File(".ci/release"), .. checks]);
+        var (code, _, _) = await Commands.TryAsync(
+            ["env", "--default-signal", "python3", _folder.File(".ci/release"), .. checks]);
         return (code, string.Join(' ', File.ReadLines(_folder.File("TestResults/ran"))));
     }
 
     // The check, its outcome, its commit and that of its packages.
-    private string[] Rows() =>
-    [
-        .. File.ReadLines(_folder.File("docs/internals/results.md"))
-            .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
-            .Select(line => line.Replace("`", "", StringComparison.Ordinal).Split('|', StringSplitOptions.TrimEntries))
-            .Select(cells => $"{cells[1]} {cells[2]} {cells[5]} {cells[6]}".TrimEnd()),
-    ];
+    private string[] Rows() => [.. Cells().Select(cells => $"{cells[1]} {cells[2]} {cells[5]} {cells[6]}".TrimEnd())];
+
+    private IEnumerable<string[]> Cells() => File.ReadLines(_folder.File("docs/internals/results.md"))
+        .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
+        .Select(line => line.Replace("`", "", StringComparison.Ordinal).Split('|', StringSplitOptions.TrimEntries));
 }
