@@ -73,7 +73,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <param name="hocon">The settings. Substitutions that name no key are read from the environment.</param>
     /// <param name="loggerFactory">Receives the log. If it is null, the log goes to standard error.</param>
     /// <param name="cancellation">Cancels the start, which waits while the disk is full.</param>
-    /// <inheritdoc cref="StartAsync(NodeSettings, CancellationToken)"/>
+    /// <inheritdoc cref="StartAsync(NodeSettings, CancellationToken)" path="/returns"/>
+    /// <inheritdoc cref="StartAsync(NodeSettings, CancellationToken)" path="/exception"/>
     public static Task<RecoverKvServer> StartAsync(
         string hocon, ILoggerFactory? loggerFactory = null, CancellationToken cancellation = default) =>
         StartAsync(NodeSettings.FromText(hocon) with { LoggerFactory = loggerFactory }, cancellation);

@@ -42,6 +42,15 @@ public sealed partial class ManualSpec
     }
 
     [Fact]
+    public void The_navigation_of_the_site_has_every_page_of_the_index()
+    {
+        var navigation = File.ReadAllText(Path.Combine(Repository.Root, "packaging", "site", "docs", "toc.yml"));
+        Assert.All(
+            LinksOf(Index).Select(link => Path.GetRelativePath(Repository.Root, FileOf(Index, link))),
+            page => Assert.Contains($"../{page.Replace('\\', '/')}", navigation, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_links_of_released_messages_and_alerts_have_a_target() =>
         Assert.DoesNotContain(ReleasedLinks, link => IsBroken(Index, link));
 

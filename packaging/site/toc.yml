@@ -1,0 +1,4 @@
+- { name: Manual, href: docs/ }
+- { name: API reference, href: obj/api/, topicUid: RecoverKV.Client }
+- { name: Changelog, href: ../../CHANGELOG.md }
+- { name: Contributing, href: ../../CONTRIBUTING.md }
