@@ -72,7 +72,7 @@ internal static class BackupStreams
                 if (isPiped) await SaveAsync(isInput ? terminal.Input : null, name, given, ended);
                 var isCompressed = BackupInput.IsCompressed(EtcdDatabase.StartOf(given));
                 // Without this switch, a truncated gzip file ends silently.
-            AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
+                AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
                 if (isCompressed) await BackupInput.ExpandAsync(given, expanded, ended);
                 use(AsBackup(terminal, isCompressed ? expanded : given, converted, ended), new FileInfo(given));
                 return ExitCode.Done;
