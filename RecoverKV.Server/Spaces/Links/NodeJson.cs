@@ -80,7 +80,7 @@ internal static class NodeJson
                 if (response.Nodes is not null) Check(response.Nodes);
                 break;
             case NodeReport report:
-                CheckAll(report.Zone, report.Ports, report.Replicas, report.Orphans, report.Free);
+                CheckAll(report.Zone, report.Ports, report.Replicas, report.Orphans);
                 var replicas = report.Default is { } first ? [first, .. report.Replicas] : report.Replicas;
                 Check(replicas);
                 if (replicas.CountBy(replica => replica.Space).Any(count => count.Value > 1))

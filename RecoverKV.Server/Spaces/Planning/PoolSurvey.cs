@@ -27,7 +27,7 @@ internal sealed record NodeReport(
     public long? DiskCapacity { get; init; }
 
     /// <summary>What is really left for new data, whatever is reserved. Kept replicas count as free.</summary>
-    public Headroom Free { get; init; } = new(0, 0);
+    public Headroom Free { get; init => field = value ?? new(0, 0); } = new(0, 0);
 
     /// <summary>The most replicas that it takes; null for no limit.</summary>
     public int? MaxReplicas { get; init; }
