@@ -10,11 +10,11 @@ case ${1-} in -*) project=RecoverKV.Simulation ;; *) project=RecoverKV.Specs ;; 
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
 
-dotnet build "$root/specs/$project" -c "$configuration" -v quiet >&2
+"$root/.ci/build" "$root/specs/$project" -c "$configuration" -v quiet >&2
 tar -C "$root" -cf - --exclude bin --exclude obj RecoverKV.{sln,Actors,Client} Directory.{Build,Packages}.props \
   global.json hocon packaging | tar -C "$copy" -xf -
 dotnet "$root/specs/RecoverKV.Simulation/$bin/RecoverKV.Simulation.dll" --inject "$copy"
-dotnet build "$copy/RecoverKV.Actors" -c "$configuration" -v quiet -p:RunAnalyzers=false >&2
+"$root/.ci/build" "$copy/RecoverKV.Actors" -c "$configuration" -v quiet -p:RunAnalyzers=false >&2
 
 # The edits change no signature, so the other assemblies need no second build.
 cp -R "$root/specs/$project/$bin" "$copy/run"

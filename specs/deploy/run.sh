@@ -19,7 +19,7 @@ for program in prometheus weed; do
   type -P $program > /dev/null || { echo "$program is missing; .ci/run installs it" >&2; exit 1; }
 done
 cp "$(type -P prometheus)" "$work"
-dotnet build "$checkout/specs/RecoverKV.Chaos" -c Release -v quiet
+"$here/../../.ci/build" "$checkout/specs/RecoverKV.Chaos" -c Release -v quiet
 for script in ${2:-check archive}; do
   # All processes and mounts end with the first process of the PID namespace.
   timeout 900 unshare --net --mount --pid --fork --kill-child --mount-proc "$here/$script.sh" "$work" "$checkout"

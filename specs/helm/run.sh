@@ -19,9 +19,9 @@ if [ ! -d "$cache/release-0.5.0" ]; then
   mkdir -p "$cache"
   source=$(mktemp -d)
   git archive 6aa12d8b | tar -xC "$source"
-  dotnet build "$source/RecoverKV.Host" -c Release -v quiet -p:RunAnalyzers=false -o "$cache/release-0.5.0.$$"
+  .ci/build "$source/RecoverKV.Host" -c Release -v quiet -p:RunAnalyzers=false -o "$cache/release-0.5.0.$$"
   mv "$cache/release-0.5.0.$$" "$cache/release-0.5.0"
   rm -rf "$source"
 fi
-dotnet build specs/RecoverKV.Chaos -c Release -v quiet
+.ci/build specs/RecoverKV.Chaos -c Release -v quiet
 specs/helm/check.py "${RECOVERKV_SPEC_NATIVE:-RecoverKV.Host/bin/Release/net10.0/recoverkv}" "$@"

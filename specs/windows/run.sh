@@ -46,7 +46,7 @@ if [ "${1-}" != --isolated ]; then
   [ $# -gt 0 ] || set -- linux-tour tour commands specs
   for part; do declare -F "part_$part" > /dev/null || { echo "unknown part: $part" >&2; exit 2; }; done
   "$here/wine.sh" "${wine%/*}"
-  dotnet build "$here/controls" --nologo -v quiet
+  "$root/.ci/build" "$here/controls" --nologo -v quiet
   rm -rf "$out"
   "$here/assemble.py" "$out" "$root/specs/$specs/bin/Debug/net10.0/$specs.dll"
   work=$(mktemp -d)

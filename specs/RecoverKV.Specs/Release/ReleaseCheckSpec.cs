@@ -181,6 +181,20 @@ public sealed class ReleaseCheckSpec : IDisposable
         }
     }
 
+    [LinuxFact]
+    public async Task A_build_that_exits_with_0_passes_only_if_it_has_ended()
+    {
+        foreach (var (script, code) in new[] { ("echo Build succeeded.", 0), ("echo Restored", 130), ("exit 1", 1) })
+        {
+            Write("dotnet", $"#!/bin/sh\n{script}");
+
+            var run = await Commands.TryAsync(
+                "env", $"PATH={_folder.Path}:/usr/bin:/bin", Path.Combine(Repository.Root, ".ci", "build"));
+
+            Assert.Equal(code, run.Code);
+        }
+    }
+
     private async Task<string> CreateAsync()
     {
         Write(".ci/release", File.ReadAllText(Path.Combine(Repository.Root, ".ci", "release")));
