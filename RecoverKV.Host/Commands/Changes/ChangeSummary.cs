@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.Json;
+using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Help;
 using RecoverKV.Server;
 
@@ -29,7 +30,7 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
     public Action<Utf8JsonWriter>? WriteDetails { get; init; }
 
     /// <summary>The kept data that may give way.</summary>
-    public IReadOnlyList<SummaryStore> Evicted { get; init; } = [];
+    public IReadOnlyList<StoreInfo>? Evicted { get; init; }
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
@@ -66,7 +67,8 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         yield return $"Plan for the key space {Space}: {Action}";
         if (Removed is not null) yield return $"  removes  {FailureText.OneLine($"{Removed}")}";
         if (Source is not null) yield return $"  source   {FailureText.OneLine($"{Source}")}";
-        foreach (var store in Evicted) yield return $"  evicts   {FailureText.OneLine($"{store}")}";
+        foreach (var store in Evicted ?? [])
+            yield return $"  evicts   {FailureText.OneLine($"{SummaryStore.Of(store)}")}";
         foreach (var (label, text) in Details) yield return $"  {label,-8} {text}";
         if (Undo is not null) yield return $"  undo     {Undo}";
         else if (Removed is not null)
@@ -80,7 +82,8 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         json.WriteString("space", Space);
         Removed?.Write(json, "removed");
         Source?.Write(json, "source");
-        if (Evicted.Count > 0) json.WriteObjects("evicts", Evicted, store => store.WriteFields(json));
+        if (Evicted is [_, ..])
+            json.WriteObjects("evicts", Evicted, store => SummaryStore.Of(store)!.WriteFields(json));
         json.WriteString("keptUntil", KeptUntil is { } until ? Show(until) : null);
         json.WriteStrings("warnings", Warnings);
         WriteDetails?.Invoke(json);

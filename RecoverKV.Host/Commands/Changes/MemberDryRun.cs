@@ -34,6 +34,7 @@ internal static class MemberDryRun
                 ("change", request.ActionText()),
                 .. moves.Select(move => ("moves", $"the key space {move.Space} from {move.From} to {move.To}")),
             ],
+            Evicted = vacated.Plan?.Evicted,
             Warnings = vacated.Warnings ?? [],
             WriteDetails = json =>
             {

@@ -17,7 +17,7 @@ internal sealed record PoolChange(PoolCommand.OnSpace Command, StorePlan Plan, I
         new(Command.Verb, Name, SummaryStore.Of(Plan.Removed), SummaryStore.Of(Plan.Source))
         {
             KeptUntil = Plan.KeptUntil,
-            Evicted = [.. (Plan.Evicted ?? []).Select(store => SummaryStore.Of(store)!)],
+            Evicted = Plan.Evicted,
             Warnings = [.. Warnings, .. Copies],
         };
 

@@ -115,6 +115,7 @@ internal static class SpaceCommands
             {
                 Details = [("nodes", $"{before} -> {after}")],
                 WriteDetails = plan.Target is { } nodes ? json => json.WriteStrings("nodes", nodes) : null,
+                Evicted = plan.Plan?.Evicted,
                 Warnings = plan.Warnings ?? [],
             }.Announce(terminal, parsed);
             return ExitCode.Done;

@@ -223,7 +223,7 @@ internal sealed class FakeNode
         }
     }
 
-    private IClientMessage? Answer(IClientMessage message) => message switch
+    internal IClientMessage? Answer(IClientMessage message) => message switch
     {
         ClusterViewRequest request => _cluster.View(request.Id),
         WriteBatch or ReadBatch or ScanRequest when message.IsForOtherCluster(_cluster.Store) =>
