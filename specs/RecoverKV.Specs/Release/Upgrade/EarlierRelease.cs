@@ -5,6 +5,7 @@ using RecoverKV.Chaos;
 namespace RecoverKV.Specs.Release;
 
 /// <summary>A release that clusters are upgraded from, built from this clone's history.</summary>
+/// <remarks>Its specs form one collection, because two builds of a release at once would share a directory.</remarks>
 /// <param name="Version">Its version.</param>
 /// <param name="Program">The path of its <c>recoverkv.dll</c>.</param>
 /// <param name="Application">The path of <c>specs/released-client</c>, built against its client library.</param>

@@ -15,6 +15,7 @@ namespace RecoverKV.Specs.Release;
 /// <summary>The procedures of <c>docs/operate/upgrading.md</c> on real processes, while an application of the earlier release
 /// keeps its one client busy.</summary>
 [Trait(Tier.Name, Tier.Full)]
+[Collection(nameof(EarlierRelease))]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const string UpgradePath = "to 0.5.0 first, or stop all nodes and upgrade them together";

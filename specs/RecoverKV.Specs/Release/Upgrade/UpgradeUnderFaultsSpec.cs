@@ -7,6 +7,7 @@ namespace RecoverKV.Specs.Release;
 /// <summary>A chaos run through a <see cref="RollingUpgrade"/> from 0.5.0, whose read leases follow other rules. The
 /// clients of etcd's API read at each node in turn.</summary>
 [Trait(Tier.Name, Tier.Full)]
+[Collection(nameof(EarlierRelease))]
 public sealed class UpgradeUnderFaultsSpec(ITestOutputHelper output)
 {
     [EarlierReleaseFact]
