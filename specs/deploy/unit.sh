@@ -18,6 +18,8 @@ boot() {
   cp -a /{bin,sbin,lib*} "$tree"
   cp -a /etc/{passwd,group,os-release,alternatives,pam.d} "$tree/etc"
   rm -r "$tree"/usr/lib/systemd/{system/*.wants,system-generators}
+  # Without this file, the first boot enables every installed unit.
+  touch "$tree/etc/machine-id"
   cp "$work"/*.deb "$tree/root"
   systemd-nspawn --quiet --directory "$tree" --register=no --keep-unit --private-network --console=passive \
     --link-journal=no --resolv-conf=off --boot systemd.unit=systemd-journald.service &
