@@ -151,11 +151,10 @@ public sealed class FromEtcdSpec : IDisposable
     [Fact]
     public async Task The_nodes_never_form_an_empty_cluster_and_Prometheus_gets_no_way_in()
     {
-        var run = await InitAsync(
+        var run = await SucceedAsync(
             Plain("ip-10-0-0-1.eu-central-1.compute.internal", 1, "ETCD_INITIAL_CLUSTER=gone=http://10.0.0.9:2380"),
             Plain("db.east", 2), Plain("db.west", 3));
 
-        Assert.True(run.Code == ExitCode.Done, run.Error);
         var nodes = new ClusterDirectory(Cluster, 1).ReadNodes();
         Assert.Equal(3, nodes.Count);
         Assert.All(nodes, node => Assert.True(
@@ -262,7 +261,7 @@ public sealed class FromEtcdSpec : IDisposable
     [Fact]
     public async Task The_wildcard_of_Go_includes_IPv6()
     {
-        await InitAsync(
+        await SucceedAsync(
             Plain("a", 1, "ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\nETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381"));
 
         var node = Load("a");
@@ -286,16 +285,15 @@ public sealed class FromEtcdSpec : IDisposable
     [InlineData("ETCD_INITIAL_CLUSTER_TOKEN=other", "different clusters")]
     public async Task What_clients_would_notice_gets_a_warning(string line, string warning)
     {
-        var run = await InitAsync(Plain("a", 1, $"{Founder}\nETCD_INITIAL_CLUSTER_TOKEN=t"), Plain("b", 2, line));
+        var run = await SucceedAsync(Plain("a", 1, $"{Founder}\nETCD_INITIAL_CLUSTER_TOKEN=t"), Plain("b", 2, line));
 
         Assert.Contains(warning, run.Error);
-        Assert.Equal(ExitCode.Done, run.Code);
     }
 
     [Fact]
     public async Task Harmless_flags_and_a_member_that_joined_later_get_no_warning()
     {
-        var run = await InitAsync(
+        var run = await SucceedAsync(
             Plain("a", 1, $"{Founder}\nETCD_ENABLE_V2=false\nETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=5s"),
             Plain("b", 2, $"{Founder},b=http://10.0.0.2:2380\nETCD_FEATURE_GATES=InitialCorruptCheck=true"));
 
@@ -308,7 +306,7 @@ public sealed class FromEtcdSpec : IDisposable
         await AssertRefusedAsync("other machines cannot reach", Plain("a", 1), "ETCD_NAME=b");
         await AssertRefusedAsync("at most 9", [.. Enumerable.Range(1, 10).Select(i => Plain($"m{i}", i))]);
 
-        var run = await InitAsync(Plain("a", 1), Plain("b", 2, "ETCD_MAX_REQUEST_BYTES=10485760"));
+        var run = await SucceedAsync(Plain("a", 1), Plain("b", 2, "ETCD_MAX_REQUEST_BYTES=10485760"));
 
         Assert.Contains("all nodes get the largest", run.Error);
         Assert.Equal((32 << 20, Load("b").LongestWrite), (Load("a").FrameSize, Load("a").LongestWrite));
@@ -331,7 +329,8 @@ public sealed class FromEtcdSpec : IDisposable
             ["init", Cluster, option, "--from-etcd", _folder.File("a")],
             new Terminal(input, Stream.Null, error) { InputIsTerminal = isTerminal, ErrorIsTerminal = isTerminal });
 
-        Assert.Equal((writes, writes), (code == ExitCode.Done, Directory.Exists(Cluster)));
+        Assert.True(writes == (code == ExitCode.Done), $"{error}");
+        Assert.Equal(writes, Directory.Exists(Cluster));
         Assert.EndsWith(writes ? "'http://10.0.0.1:2379/v2/keys'" : "nothing was changed", $"{error}".TrimEnd());
     }
 
@@ -352,6 +351,13 @@ public sealed class FromEtcdSpec : IDisposable
     {
         foreach (var (i, text) in texts.Index()) File.WriteAllText(_folder.File($"{i}"), text);
         return CommandRun.OfAsync(["init", Cluster, "--from-etcd", .. texts.Select((_, i) => _folder.File($"{i}"))]);
+    }
+
+    private async Task<CommandRun> SucceedAsync(params string[] texts)
+    {
+        var run = await InitAsync(texts);
+        Assert.True(run.Code == ExitCode.Done, run.Error);
+        return run;
     }
 
     private async Task AssertRefusedAsync(string message, params string[] texts)
