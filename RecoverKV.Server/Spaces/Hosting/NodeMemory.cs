@@ -1,4 +1,3 @@
-using System.Numerics;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Server.Spaces.Planning;
@@ -79,9 +78,10 @@ internal sealed class NodeMemory(NodeSettings settings, Action<LoggedEvent> log)
             if (!isShared) return (quota, null);
             quota = Adjust(quota, hasServed);
             if (baseline + free >= quota) return (quota, quota);
-            // Rounded down, so that the writes of other spaces seldom change the status of an idle one.
-            var share = free == 0 ? 0 : 1L << BitOperations.Log2((ulong)free);
-            return (quota, Math.Min(quota, baseline + share + node.Slack));
+            // Rounded down, so that small writes of other spaces seldom change the status of an idle one. The slack
+            // covers the rest, so a fast writer is not refused before the next update while memory is free.
+            var slack = node.Slack;
+            return (quota, Math.Min(quota, baseline + free - free % (slack / 2) + slack));
         }
 
         public virtual void Close()

@@ -31,6 +31,19 @@ public sealed class NodeMemorySpec
     }
 
     [Fact]
+    public void A_space_may_take_all_free_memory_before_its_next_report()
+    {
+        var node = Node();
+        var (other, growing) = (node.Open(), node.Open());
+        for (var used = 50 * MiB; used < 192 * MiB; used += 100_000)
+        {
+            other.Update(used, 200 * MiB, hasServed: true);
+            var allowed = growing.Update(0, 150 * MiB, hasServed: true).Allowed!.Value;
+            Assert.InRange(allowed - node.Free, MiB, 2 * MiB);
+        }
+    }
+
+    [Fact]
     public void A_shortage_holds_each_space_to_its_size_until_memory_is_freed()
     {
         var node = Node();
