@@ -4,13 +4,13 @@ using RecoverKV.Host;
 namespace RecoverKV.Testing;
 
 /// <summary>Runs a command of the <see cref="TestedProgram"/>. The managed one runs in this process, because it starts
-/// slowly. So does a command whose output is an imitated terminal, or whose argument is too long for Linux.
-/// </summary>
+/// slowly. So does a command with an imitated terminal, or with an argument that is too long for Linux.</summary>
 internal static class TestedCli
 {
     public static async Task<int> RunAsync(string[] args, Terminal terminal)
     {
-        if (TestedProgram.Native is null || terminal.OutputIsTerminal || args.Any(arg => arg.Length >= 128 * 1024))
+        var hasTerminal = terminal.InputIsTerminal || terminal.OutputIsTerminal || terminal.ErrorIsTerminal;
+        if (TestedProgram.Native is null || hasTerminal || args.Any(arg => arg.Length >= 128 * 1024))
             return await Cli.RunAsync(args, terminal);
         using var process = Process.Start(TestedProgram.Start(args))!;
         _ = FeedAsync(terminal.Input, process.StandardInput.BaseStream);
