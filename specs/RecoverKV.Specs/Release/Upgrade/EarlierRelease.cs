@@ -18,6 +18,7 @@ internal sealed record EarlierRelease(string Version, string Program, string App
         ["0.3.0"] = "dceeb757",
         ["0.4.0"] = "99580e45",
         ["0.5.0"] = "6aa12d8b",
+        ["0.6.0"] = "13f5a450",
     };
 
     public bool HasEtcdApi => Version != "0.1.1";
