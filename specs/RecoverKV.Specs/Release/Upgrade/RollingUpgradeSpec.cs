@@ -103,9 +103,16 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public async Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
+    public Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackPoolAsync("0.5.0");
+
+    [EarlierReleaseFact]
+    public Task A_pool_of_0_6_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackPoolAsync("0.6.0");
+
+    private async Task UpgradeAndRollBackPoolAsync(string version)
     {
-        await StartClusterAsync("0.5.0");
+        await StartClusterAsync(version);
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");

@@ -4,24 +4,28 @@ using Xunit.Abstractions;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>A chaos run through a <see cref="RollingUpgrade"/> from 0.5.0, whose read leases follow other rules. The
-/// clients of etcd's API read at each node in turn.</summary>
+/// <summary>A chaos run through a <see cref="RollingUpgrade"/> from the last release, and from 0.5.0, whose read leases
+/// follow other rules. The clients of etcd's API read at each node in turn.</summary>
 [Trait(Tier.Name, Tier.Full)]
 [Collection(nameof(EarlierRelease))]
 public sealed class UpgradeUnderFaultsSpec(ITestOutputHelper output)
 {
     [EarlierReleaseFact]
-    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync();
+    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync("0.6.0");
 
     [EarlierReleaseFact]
-    public Task So_they_do_if_the_old_nodes_take_long_leases() => RunAsync("--set", "recoverkv.read-lease=off");
+    public Task So_they_do_from_0_5_0() => RunAsync("0.5.0");
 
-    private async Task RunAsync(params string[] arguments)
+    [EarlierReleaseFact]
+    public Task So_they_do_if_the_old_nodes_take_long_leases() =>
+        RunAsync("0.5.0", "--set", "recoverkv.read-lease=off");
+
+    private async Task RunAsync(string version, params string[] arguments)
     {
         using var folder = new TemporaryFolder();
         var options = new ChaosOptions
         {
-            UpgradeFrom = ["dotnet", await EarlierRelease.BuildProgramAsync("0.5.0", folder), "node", .. arguments],
+            UpgradeFrom = ["dotnet", await EarlierRelease.BuildProgramAsync(version, folder), "node", .. arguments],
             Kinds = RollingUpgrade.Kinds,
             Clients = 1,
             EtcdClients = 1,
