@@ -22,6 +22,10 @@ namespace RecoverKV.Specs.Release;
 /// <c>pool backup</c>. In <c>kept.zip</c>, one node keeps a deleted and a replaced space. Its clock was set to the
 /// year 2100, so that they do not expire.
 /// </para>
+/// <para>
+/// 0.6.0 also has stamps. The user app wrote revision 12, and root the others. In <c>revert.zip</c>, 1,025 keys were
+/// deleted and knew was put. A revert was killed after it had saved its plan, and then the key history was compacted.
+/// </para>
 /// </remarks>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ReleasedDataSpec : IDisposable
@@ -32,7 +36,7 @@ public sealed class ReleasedDataSpec : IDisposable
     internal const int RecordedPort = 14_900;
 
     // The revision of the default space of each pool. The catalogue took those after 13.
-    private const long LastOfPool = 20, LastOfLaterPool = 21;
+    private const long LastOfPool = 20, LastOfLaterPool = 21, LastOfStampedPool = 23;
 
     private static readonly RecoverKvClientOptions Root = new() { User = "root", Password = "root-password" };
     private static readonly Permission ReadConfig = new(PermissionType.Read, KeyRange.Prefix("config/"));
@@ -89,12 +93,14 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.3.0", "b2ab374b12fb628f")]
     [InlineData("0.4.0", "05d5b4018e013330")]
     [InlineData("0.5.0", "15db2dfed8755a8f")]
+    [InlineData("0.6.0", "bed6ad36c4153c27")]
     public async Task A_later_backup_also_restores_with_its_users(string release, string digest)
     {
         await using var up = await RestoreAsync(release, digest);
         await using var client = await ConnectAsync(up, Root);
 
         await AssertAccessAsync(up, client, [ReadConfig]);
+        if (release == "0.6.0") await AssertStampsAsync(client, revision: 10);
         await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
     }
 
@@ -102,6 +108,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.3.0", LastOfPool)]
     [InlineData("0.4.0", LastOfPool)]
     [InlineData("0.5.0", LastOfLaterPool)]
+    [InlineData("0.6.0", LastOfStampedPool)]
     public async Task The_data_directories_of_a_pool_also_open_with_their_key_spaces_and_their_observer(
         string release, long last)
     {
@@ -121,6 +128,7 @@ public sealed class ReleasedDataSpec : IDisposable
             [("team-a", 2, 32 << 20, 5000), ("team-b", 1, 16 << 20, 0)],
             spaces.Select(s => (s.Name, s.Replicas.Count, s.Options.QuotaBytes, s.Options.RateLimit)));
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
+        if (release == "0.6.0") await AssertStampsAsync(client, revision: 13);
         await AssertContentsAsync(up, client, 13, leased: ["service/web1", "service/web2"], last: last);
 
         await using var a = await ConnectAsync(up, Root with { Space = "team-a" });
@@ -145,6 +153,8 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.4.0", "team-a", 12, 12)]
     [InlineData("0.5.0", "default", 13, LastOfLaterPool)]
     [InlineData("0.5.0", "team-a", 12, 12)]
+    [InlineData("0.6.0", "default", 13, LastOfStampedPool)]
+    [InlineData("0.6.0", "team-a", 12, 12)]
     public async Task An_encrypted_archive_restores_each_key_space(
         string release, string space, long revision, long last)
     {
@@ -158,15 +168,18 @@ public sealed class ReleasedDataSpec : IDisposable
         await using var client = await ConnectAsync(up, Root);
 
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
+        if ((release, space) is ("0.6.0", "default")) await AssertStampsAsync(client, revision);
         await AssertContentsAsync(up, client, revision, leased: ["service/web1", "service/web2"], last: last);
     }
 
-    [Fact]
-    public async Task The_deleted_and_the_replaced_key_space_that_0_5_0_kept_are_brought_back()
+    [Theory]
+    [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
+    public async Task The_deleted_and_the_replaced_key_space_that_were_kept_are_brought_back(string release)
     {
         using var claim = await ClaimRecordedPortsAsync();
         await using var up = await RunningUp.StartAsync(
-            await ExtractAsync("0.5.0", "kept"), RecordedPort, ["--nodes", "1"]);
+            await ExtractAsync(release, "kept"), RecordedPort, ["--nodes", "1"]);
 
         foreach (var space in new[] { "deleted", "replaced" })
         {
@@ -180,6 +193,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [Theory]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task A_pool_backup_restores_with_its_key_spaces(string release)
     {
         var backup = await ExtractAsync(release, "pool");
@@ -193,6 +207,23 @@ public sealed class ReleasedDataSpec : IDisposable
         await AssertContentsAsync(up, a, revision: 12, leased: ["service/web1", "service/web2"], "team-a");
         await using var b = await ConnectAsync(up, new() { Space = "team-b" });
         Assert.Equal([("owner", "b")], await ScanAsync(b, 0));
+    }
+
+    [Fact]
+    public async Task A_revert_that_0_6_0_began_is_completed_from_its_saved_plan()
+    {
+        await ZipFile.ExtractToDirectoryAsync(Sample("0.6.0", "revert.zip"), _folder.Path);
+        await using var up = await StartAsync();
+        await using var client = await ConnectAsync(up, new());
+        var (range, target) = (KeyRange.Prefix("k"), RevertTarget.ToRevision(1026));
+        await Assert.ThrowsAsync<CompactedException>(() => client.RevertAsync(range, target));
+
+        var result = await client.RevertAsync(range, target with { ResumeDirectory = _folder.File("reverts") });
+
+        Assert.Equal(new RevertCounts(1025, 1, 0, 0), result.Counts);
+        Assert.Equal(
+            Enumerable.Range(0, 1025).Select(i => ($"k{i:D4}", (string?)$"v{i:D4}")), await ScanAsync(client, 0));
+        Assert.Empty(Directory.GetFiles(_folder.File("reverts")));
     }
 
     /// <summary>Waits until no other spec uses the recorded ports, and holds them until disposal.</summary>
@@ -254,6 +285,18 @@ public sealed class ReleasedDataSpec : IDisposable
         await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("config/colour", "black"));
         await Assert.ThrowsAsync<AuthenticationFailedException>(
             () => ConnectAsync(up, new() { User = "app", Password = "wrong", Space = space }));
+    }
+
+    private static async Task AssertStampsAsync(RecoverKvClient client, long revision)
+    {
+        var minute = new DateTimeOffset(2027, 1, 4, 13, 0, 0, TimeSpan.Zero);
+        int[] seconds = [41, 42, 43, 45, 46, 48, 49, 49, 50, 53, 54, 55];
+        var expected = History.Where(change => change.Revision <= revision).Zip(seconds, (change, second) =>
+            (change.Revision, (DateTimeOffset?)minute.AddSeconds(second), change.Revision == 12 ? "app" : "root"));
+
+        var history = await client.GetHistoryAsync(new() { Before = revision + 1 });
+
+        Assert.Equal(expected.Reverse(), history.Entries.Select(entry => (entry.Revision, entry.Time, entry.User!)));
     }
 
     private static async Task AssertContentsAsync(
