@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using RecoverKV.Actors.Configuration;
 using YamlDotNet.Core;
@@ -12,7 +13,14 @@ internal static partial class EtcdFile
     public const string Expected =
         "expected a pod's manifest, a systemd unit, ETCD_* variables, or etcd's configuration file";
 
-    private const int MaxBytes = 1024 * 1024, MaxDepth = 64;
+    private const int MaxBytes = 1024 * 1024;
+
+    // etcd reads these only inside client-transport-security and peer-transport-security.
+    private static readonly string[] TlsKeys =
+    [
+        "auto-tls", "cert-file", "client-cert-auth", "client-cert-file", "client-key-file", "key-file",
+        "skip-client-san-verification", "trusted-ca-file",
+    ];
 
     /// <exception cref="FormatException">It is none of these.</exception>
     public static EtcdFlags Read(string path)
@@ -40,7 +48,8 @@ internal static partial class EtcdFile
 
     private static void ReadYaml(string text, EtcdFlags flags)
     {
-        var documents = Parse(text).SelectMany(root => At(root, "items") is { } items ? Items(items) : [root])
+        var roots = GoYaml.Load(text, flags.Warnings);
+        var documents = roots.SelectMany(root => At(root, "items") is { } items ? Items(items) : [root])
             .OfType<YamlMappingNode>().ToList();
         if (documents.Exists(document => At(document, "services") is YamlMappingNode))
             throw new FormatException(
@@ -48,7 +57,10 @@ internal static partial class EtcdFile
                 + "of its machine");
         if (!documents.Exists(document => At(document, "kind") is not null))
         {
-            foreach (var document in documents) ReadConfiguration(document, flags);
+            if (roots.Skip(1).Any(root => Text(root) != ""))
+                throw new FormatException(
+                    "etcd reads only the first of its documents; remove the others from a copy of the file");
+            ReadConfiguration(roots.FirstOrDefault(), flags);
             return;
         }
 
@@ -59,46 +71,55 @@ internal static partial class EtcdFile
         ReadContainer(pod, container, flags);
     }
 
-    private static List<YamlNode> Parse(string text)
+    private static void ReadConfiguration(YamlNode? root, EtcdFlags flags)
     {
-        try
+        foreach (var (name, value) in Settings(root))
         {
-            // The loader is recursive, so the depth is checked first.
-            var (parser, depth) = (new Parser(new StringReader(text)), 0);
-            while (parser.MoveNext())
-            {
-                if ((depth += parser.Current!.NestingIncrease) > MaxDepth)
-                    throw new FormatException($"it is nested more than {MaxDepth} levels deep");
-            }
-
-            var stream = new YamlStream();
-            stream.Load(new StringReader(text));
-            return [.. stream.Documents.Select(document => document.RootNode)];
-        }
-        catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException)
-        {
-            var place = e is YamlException { End.Line: var line } ? $" at line {line}" : "";
-            throw new FormatException($"it is not valid YAML{place}: {e.Message}", e);
+            if (name is "client-transport-security" or "peer-transport-security")
+                ReadTlsBlock(name, value, flags);
+            else if (name == "config-file" || TlsKeys.Any(key => name == key || name == $"peer-{key}"))
+                flags.Warnings.Add($"etcd ignores {name} at the top of its file, and so does the node");
+            // etcd also fills these fields by their names in Go, for example with a revocation list.
+            else if (name is "clienttlsinfo" or "hostwhitelist")
+                throw OtherFlags.Refusal([name]);
+            else
+                Set(name, value, flags);
         }
     }
 
-    private static void ReadConfiguration(YamlMappingNode settings, EtcdFlags flags, string? prefix = null)
+    private static void ReadTlsBlock(string block, YamlNode settings, EtcdFlags flags)
     {
-        foreach (var (key, value) in settings.Children)
+        var prefix = block.StartsWith('p') ? "peer-" : "";
+        foreach (var (name, value) in Settings(settings))
         {
-            var name = Text(key) ?? throw new FormatException($"the key at line {key.Start.Line} is not a name");
-            if (prefix is null && value is YamlMappingNode block
-                && name is "client-transport-security" or "peer-transport-security")
-            {
-                ReadConfiguration(block, flags, name.StartsWith('p') ? "peer-" : "");
-                continue;
-            }
-
-            // In the blocks, the names of these two flags lack a part.
-            if (prefix is not null && name.StartsWith("allowed-", StringComparison.Ordinal))
-                name = $"{(prefix == "" ? "client-" : "")}cert-{name}";
-            flags.SetFlag(prefix + name, Text(value) ?? string.Join(',', Items(value).Select(item => Text(item))));
+            // No flag has a dot, so another key cannot pass for one.
+            var flag = name is "allowed-cn" or "allowed-hostname" ? $"{block.Split('-')[0]}-cert-{name}"
+                : TlsKeys.Contains(name) ? prefix + name
+                : $"{block}.{name}";
+            Set(flag, value, flags);
         }
+    }
+
+    // Go matches names in any case, and even takes some other letters for s and k.
+    private static Dictionary<string, YamlNode> Settings(YamlNode? node)
+    {
+        Dictionary<string, YamlNode> settings = [];
+        if (node is not YamlMappingNode mapping) return settings;
+        foreach (var (key, value) in mapping.Children)
+        {
+            if (!Ascii.IsValid($"{key}")) throw new FormatException($"the key {key} is not ASCII");
+            var name = $"{key}".ToLowerInvariant();
+            if (!settings.TryAdd(name, value)) throw new FormatException($"it has {name} in two spellings");
+        }
+
+        return settings;
+    }
+
+    private static void Set(string name, YamlNode value, EtcdFlags flags)
+    {
+        if (value is YamlMappingNode || Items(value).Any(item => item is not YamlScalarNode))
+            flags.Warnings.Add($"the block {name} is not read, except where an alias refers to it");
+        flags.SetFlag(name, Text(value) ?? string.Join(',', Items(value).Select(item => Text(item))));
     }
 
     private static bool IsEtcd(YamlNode container) => Text(container, "name") == "etcd"
@@ -136,7 +157,7 @@ internal static partial class EtcdFile
 
     private static string? Text(YamlNode? node, params string[] path) => At(node, path) switch
     {
-        YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "~" } => "",
+        YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "Null" or "NULL" or "~" } => "",
         var other => (other as YamlScalarNode)?.Value,
     };
 

@@ -110,13 +110,14 @@ internal sealed partial class EtcdFlags
     /// <summary>Null unless the value is a boolean.</summary>
     public static bool? Switch(string? value) => value?.ToLowerInvariant() switch
     {
-        null or "false" or "f" or "0" or "no" or "off" => false,
-        "true" or "t" or "1" or "yes" or "on" => true,
+        null or "false" or "f" or "0" or "no" or "n" or "off" => false,
+        "true" or "t" or "1" or "yes" or "y" or "on" => true,
         _ => null,
     };
 
-    /// <summary>0 if it is not set.</summary>
+    /// <summary>0 if it is not set. As in Go, a leading zero makes it octal.</summary>
     public long Number(string name) => Text(name) is not { } text ? 0
+        : text is ['0', ..] and { Length: <= 20 } && text.All(c => c is >= '0' and <= '7') ? Convert.ToInt64(text, 8)
         : double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             && double.IsInteger(number) && Math.Abs(number) < 1e18
             ? (long)number

@@ -89,10 +89,7 @@ internal sealed partial class EtcdMember
             else Ignored.Add((name, why, effect != FlagEffect.Harmless && value != ""));
         }
 
-        if (refused is not [])
-            throw new FormatException(
-                $"RecoverKV cannot keep {string.Join(", ", refused)}, on which security may depend. To go on without, "
-                + "remove it from a copy of the file");
+        if (refused is not []) throw OtherFlags.Refusal(refused);
     }
 
     // In Go, 0.0.0.0 takes IPv6 too. A node on a machine without IPv6 reads [::] as 0.0.0.0.

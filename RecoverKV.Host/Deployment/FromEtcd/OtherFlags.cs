@@ -84,7 +84,11 @@ internal static class OtherFlags
 
     /// <summary>Whether the security of clients may depend on an unknown setting.</summary>
     public static bool SuggestsSecurity(string name, string value) => value != "" && EtcdFlags.Switch(value) != false
-        && name.Split('-') is [not "peer", ..] words && words.Intersect(SecurityWords).Any();
+        && name.Split('-', '_', '.') is [not "peer", ..] words && words.Intersect(SecurityWords).Any();
+
+    public static FormatException Refusal(IEnumerable<string> names) => new(
+        $"RecoverKV cannot keep {string.Join(", ", names)}, on which security may depend. To go on without, "
+        + "remove it from a copy of the file");
 
     private static (FlagEffect, string) Harmless(string why) => (FlagEffect.Harmless, why);
 
