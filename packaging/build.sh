@@ -48,6 +48,7 @@ else
   echo "Building the managed program, which starts more slowly than the native one"
   dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
 fi
+glibc=$(packaging/check-glibc.sh "$stage/$name/bin")
 
 # `dotnet tool install recoverkv` finds three packages: a pointer, one for RID, and a portable fallback.
 echo "Packing the recoverkv tool"
@@ -72,8 +73,8 @@ mkdir "$stage/$name/docker"
 cp -R docker/monitoring docker/helm "$stage/$name/docker"
 rm "$stage/$name/docker/monitoring/alerts.test.yaml"
 [ $kind = native ] || more="libstdc++, "
-if glibc=$(grep -aohE 'GLIBC_2\.[0-9]+' "$stage/$name"/bin/{recoverkv,*.so} | sort -uV | tail -n 1); then
-  echo "The program needs glibc ${glibc#GLIBC_} or later, ${more-}OpenSSL, and CA certificates for S3." \
+if [ -n "$glibc" ]; then
+  echo "The program needs glibc $glibc or later, ${more-}OpenSSL, and CA certificates for S3." \
     > "$stage/$name/REQUIREMENTS.txt"
 fi
 # The service's user must be able to read the files, whoever built them and with whatever umask.
