@@ -26,7 +26,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     private long _lastHeard = Environment.TickCount64;
     private ulong _nextSequence;
     private long _written;
-    private (long Bytes, long At) _sent;
+    private (long Bytes, long At) _sent = (0, Environment.TickCount64);
 
     public ClientConnection(AcceptedClient client, FrameLink link, Address local, ClientConnections all)
         : base(local, new Address(local.Protocol, local.System, HostOf(client), client.From.Port)) =>
