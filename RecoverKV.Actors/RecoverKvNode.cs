@@ -164,6 +164,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             var context = new ListenerContext(settings, credentials) { Resolver = resolver, Spaces = host?.Spaces };
             var system =
                 CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
+            if (host?.Runtime.Send is null) AnnounceAddresses(settings, host?.Fronts ?? [], log);
             var owner = new Owner(context.Membership);
             if (credentials is null) _ = context.Tls?.WatchAsync(log.For(nameof(NodeCredentials)), owner.End);
             system.EventStream.Subscribe(
@@ -199,6 +200,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 .ConfigureAwait(false);
         await new RootReset(writer, _folder, Logging.GetLogger(System, typeof(RootReset)).Write)
             .RunAsync(_owner.End).ConfigureAwait(false);
+    }
+
+    private static void AnnounceAddresses(NodeSettings settings, IReadOnlyList<string> fronts, NodeLogger log)
+    {
+        var ports = string.Join(", ", fronts.Prepend($"clients and peers at {settings.Self.Endpoint}"));
+        var message = $"{settings.Self.Node} (process {Environment.ProcessId}) serves {ports}";
+        log.For(nameof(RecoverKvNode))(new LoggedEvent(LogEvents.NodeListening, message) { IsAnnounced = true });
     }
 
     private static void WarnOfSettings(NodeSettings settings, NodeLogger log)

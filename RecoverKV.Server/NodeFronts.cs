@@ -62,6 +62,13 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     public string? HttpUrl { get; private set; }
 
+    /// <summary>Each front that listens, with its address.</summary>
+    public IReadOnlyList<string> Addresses =>
+    [
+        .. new[] { ("actors", ActorPath), ("etcd's API", EtcdUrl), ("HTTP", HttpUrl), ("gRPC", GrpcUrl) }
+            .Where(front => front.Item2 is not null).Select(front => $"{front.Item1} at {front.Item2}"),
+    ];
+
     /// <summary>The console's URL for the pages of other nodes. A loopback address would lead them astray, unless the
     /// whole cluster is on one machine.</summary>
     public string? ConsoleUrl => HttpUrl is null || _settings.Http.Console == ConsoleAccess.Off

@@ -175,6 +175,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         {
             ServesEtcd = EtcdUrl is not null,
             ConsoleUrl = _fronts.ConsoleUrl,
+            Fronts = _fronts.Addresses,
             Space = space,
             Spaces = Spaces,
             Crash = _crash,

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Timers;
@@ -26,6 +27,9 @@ internal sealed record SpaceRuntime(
 {
     /// <inheritdoc cref="ProtocolOptions.Liveness"/>
     public INodeLiveness? Liveness { get; init; }
+
+    /// <summary>Where its recovery is added to that of other spaces; null if it logs each step.</summary>
+    public RecoverySummary.Space? Recovery { get; init; }
 
     /// <summary>That of the default space, which never waits for the others.</summary>
     public static SpaceRuntime OfDefault { get; } = new(

@@ -16,6 +16,7 @@ internal static class LogEvents
     public static readonly LogEventType NodeRestarting = new(1004, nameof(NodeRestarting), Warning);
     public static readonly LogEventType EventsDropped = new(1005, nameof(EventsDropped), Warning);
     public static readonly LogEventType ScheduledTaskFailed = new(1006, nameof(ScheduledTaskFailed), Error);
+    public static readonly LogEventType NodeListening = new(1007, nameof(NodeListening), Information);
 
     // Replication
     public static readonly LogEventType ReplicaStarted = new(2000, nameof(ReplicaStarted), Information);
@@ -84,6 +85,12 @@ internal static class LogEvents
     public static readonly LogEventType DigestsDiffer = new(3009, nameof(DigestsDiffer), Warning);
     public static readonly LogEventType StateTransferRestarted = new(3010, nameof(StateTransferRestarted), Warning);
     public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
+
+    // Recovery
+    public static readonly LogEventType JournalReplayed = new(3100, nameof(JournalReplayed), Information);
+    public static readonly LogEventType GapFilled = new(3101, nameof(GapFilled), Information);
+    public static readonly LogEventType ReplicaInSync = new(3102, nameof(ReplicaInSync), Information);
+    public static readonly LogEventType SpacesRecovered = new(3103, nameof(SpacesRecovered), Information);
 
     // Storage
     public static readonly LogEventType DataDirectoryUnavailable = new(4000, nameof(DataDirectoryUnavailable), Warning);

@@ -15,6 +15,9 @@ internal sealed record LoggedEvent(LogEventType Type, string Message, params (st
     /// <summary>The failure that caused it, if any.</summary>
     public Exception? Exception { get; init; }
 
+    /// <summary>Whether <c>log-level = WARNING</c> shows it although it is no problem.</summary>
+    public bool IsAnnounced { get; init; }
+
     /// <summary>The message. This is what loggers in a user's own <c>akka.loggers</c> print.</summary>
     public override string ToString() => Message;
 }

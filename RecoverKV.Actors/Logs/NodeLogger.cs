@@ -66,7 +66,7 @@ internal sealed class NodeLogger : Setup
     /// <summary>Returns a callback that logs entries under this source, if <c>log-level</c> includes them.</summary>
     public Action<LoggedEvent> For(string source) => entry =>
     {
-        if (entry.Type.Level >= _minLevel) Add(entry with { Source = source });
+        if ((entry.IsAnnounced ? LogLevel.Warning : entry.Type.Level) >= _minLevel) Add(entry with { Source = source });
     };
 
     /// <summary>Logs an entry whatever its level. Akka has already filtered its entries by <c>akka.loglevel</c>, which

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -142,6 +143,9 @@ public sealed partial class ReplicaCore
 
     /// <summary>R10: whether a peer's checkpoint is being copied, which makes one of its own pointless.</summary>
     internal bool TakesState => _parts.Transfer.IsActive;
+
+    /// <inheritdoc cref="StateTransfer.CopiedGap"/>
+    internal FilledGap? CopiedGap => _parts.Transfer.CopiedGap;
 
     /// <inheritdoc cref="StateTransfer.Share"/>
     internal double? TransferShare => _parts.Transfer.Share;

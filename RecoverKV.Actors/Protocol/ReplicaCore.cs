@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -356,6 +357,9 @@ public sealed partial class ReplicaCore
     {
         if (Begin(now)) _parts.Source.StateRead(asked, parts);
     }
+
+    /// <inheritdoc cref="GapRepair.TakeFilled"/>
+    internal FilledGap? TakeFilledGap(bool evenIfOpen) => _parts.Gaps.TakeFilled(evenIfOpen);
 
     /// <summary>R10: the host has written a part of a peer's checkpoint, or has failed to write or verify it.</summary>
     internal void StateTaken(TimeSpan now, bool isWritten)

@@ -13,11 +13,14 @@ internal sealed class JournalReplay(DataFolder folder)
     /// <summary>The checkpoint; null if there is none.</summary>
     public RestoredReplica? Restored { get; private set; }
 
+    /// <summary>How many events have been replayed.</summary>
+    public long Events { get; private set; }
+
     /// <summary>The checkpoint has been loaded.</summary>
     public void Loaded(RestoredReplica restored) => (Restored, _end) = (restored, restored.JournalEnd);
 
     /// <summary>An event has been replayed. An earlier run may have written it after the checkpoint was read.</summary>
-    public void Replayed(long sequenceNumber) => _end = Math.Max(_end, sequenceNumber);
+    public void Replayed(long sequenceNumber) => (_end, Events) = (Math.Max(_end, sequenceNumber), Events + 1);
 
     /// <summary>The replay is complete. Returns what is wrong with the journal; null if nothing is.</summary>
     public InvariantViolationException? Complete(long lastSequenceNumber, long replayedTo)

@@ -64,6 +64,7 @@ internal sealed partial class ReplicaActor
                 break;
             case CheckpointWriter.Installed:
                 _folder.HasPeerState = true;
+                _recovery.Installed(Now);
                 _gateway.Tell(new GatewayActor.PlannedRestart(Context.Parent));
                 break;
             default:

@@ -55,6 +55,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private ReplicaTicks _ticks = null!;
     private AccessGate _gate = null!;
     private TransactionQueries _transactions = null!;
+    private RecoveryLog _recovery = null!;
     private ArchiveFeed? _archive;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
@@ -172,13 +173,13 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                 OnRecoveryFailure(damage);
                 break;
             case RecoveryCompleted:
-                Start(_replay.Restored, _replay.LostTail());
+                Start(_replay.Restored, _replay.Events, _replay.LostTail());
                 _replay = null;
                 break;
         }
     }
 
-    private void Start(RestoredReplica? restored, string? lostTail)
+    private void Start(RestoredReplica? restored, long events, string? lostTail)
     {
         _report = new NodeReport(
             _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host);
@@ -199,7 +200,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         // R10: an earlier run may have copied a part of a peer's state.
         if (restored?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
         else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
+        _recovery = new RecoveryLog(_core, NodeLogger.Of(Context.System).For("recovery"), _host.Runtime.Recovery);
         if (_folder.HasPeerState) _core.StateInstalled();
+        else _recovery.Replayed(_folder.Journal, restored, events);
         _folder.HasPeerState = false;
         _core.Start(Now, lostTail, _folder.SilentSince);
         if (_folder.HealFrom is { } peers)
@@ -270,6 +273,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _callers.Tick(now);
         _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
+        _recovery.Tick(now);
     }
 
     private void ReportMemory()

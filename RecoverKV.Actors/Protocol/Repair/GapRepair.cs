@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol.Repair;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R6: fetches exactly the entries that this replica lacks: up to the committed uid from the in-sync peers, or
@@ -6,6 +8,8 @@ internal sealed class GapRepair(
     ProtocolContext context, Journal journal, ReplicaLog log, Synchronization synchronization, Isolation isolation,
     FetchTracker fetches, StateTransfer transfer, Acknowledger acknowledger)
 {
+    private readonly FilledGaps _filled = new();
+
     /// <summary>How many entries peers have sent since the start.</summary>
     public long FetchedUids { get; private set; }
 
@@ -23,6 +27,12 @@ internal sealed class GapRepair(
         if (fetches.Ask(context.Now, log.Entries.Held, goal.Target, peers) is var (peer, id, range))
             context.Send(peer, new Fetch(log.Promised.Epoch, id, range));
     }
+
+    /// <summary>Returns each gap once, when it is closed; null if there is none.</summary>
+    /// <param name="evenIfOpen">Whether to return the filled part of an open gap too.</param>
+    public FilledGap? TakeFilled(bool evenIfOpen) => _filled.TakeBefore(
+        !evenIfOpen && (log.HasGap || synchronization.Goal is not null) ? log.Entries.Held.Contiguous
+        : new Uid(long.MaxValue));
 
     /// <summary>The log that was being fetched has been replaced; responses to earlier fetches are ignored.</summary>
     public void ForgetFetches() => fetches.ForgetFetches();
@@ -49,8 +59,10 @@ internal sealed class GapRepair(
             var last = Uid.Min(goal.Target, asked.Last);
             foreach (var batch in message.Batches)
             {
-                isUseful |= log.Append(
-                    batch, uid => uid >= asked.First && uid <= last && goal.View.Holds(uid, batch.Epoch));
+                if (!log.Append(batch, uid => uid >= asked.First && uid <= last && goal.View.Holds(uid, batch.Epoch)))
+                    continue;
+                isUseful = true;
+                _filled.Add(new UidRange(Uid.Max(batch.First, asked.First), Uid.Min(batch.Last, last)), from);
             }
 
             isUseless |= !isUseful && !log.Entries.Held.Contains(asked.First);

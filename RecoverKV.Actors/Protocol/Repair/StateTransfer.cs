@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -48,6 +49,9 @@ internal sealed class StateTransfer(
 
     /// <summary>How much of it is copied, from 0 to 1; null if none is being copied.</summary>
     public double? Share => _transfer?.Share;
+
+    /// <summary>The gap that a complete copy fills; null if there is no such copy.</summary>
+    public FilledGap? CopiedGap { get; private set; }
 
     /// <summary>The replica starts.</summary>
     public void Start() => _startedAt = context.Now;
@@ -280,6 +284,7 @@ internal sealed class StateTransfer(
 
         if (transfer.IsGivenUp) return;
         transfer.IsComplete = true;
+        CopiedGap = new FilledGap(new UidRange(log.Entries.Held.Contiguous.Next, transfer.At), [transfer.Donor]);
         var from = log.TransferBase(transfer.At);
         // As for its own checkpoint, the events that the base covers must be in the journal first. The replica then
         // restarts from the copy.

@@ -45,9 +45,9 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
     public SpaceRecord Record => host.Catalogue.RecordOf(id);
 
-    private bool IsNodeBusy => SpaceQueue.Shared.IsLong || host.Campaigns.IsReached(Stopwatch.GetElapsedTime(0));
+    public bool IsLoading => !HasFailed && Record.Phase == SpacePhase.Open && _replica?.Node.View is null;
 
-    private bool IsLoading => !HasFailed && Record.Phase == SpacePhase.Open && _replica?.Node.View is null;
+    private bool IsNodeBusy => SpaceQueue.Shared.IsLong || host.Campaigns.IsReached(Stopwatch.GetElapsedTime(0));
 
     private string Data => host.Catalogue.DirectoryOf(Record);
 
@@ -156,7 +156,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), claim, logger);
             var runtime = SpaceRuntime.OfAdditional(
                 message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
-            runtime = runtime with { Liveness = host.Links.Liveness };
+            runtime = runtime with { Liveness = host.Links.Liveness, Recovery = host.Recoveries.For(space.Name) };
             await replica.StartAsync(
                 new NodeHost { Space = replica, Runtime = runtime, ServesEtcd = settings.Etcd.Enabled }, null, stop);
             replica.Node.MembershipChanged += _ => Wakeup.Signal();
@@ -194,7 +194,10 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
     private async Task StopAsync()
     {
-        if (Interlocked.Exchange(ref _replica, null) is { } replica) await replica.DisposeAsync();
+        if (Interlocked.Exchange(ref _replica, null) is not { } replica) return;
+        var recovery = replica.Node.Runtime.Recovery;
+        await replica.DisposeAsync();
+        recovery?.Stopped();
     }
 
     private async Task ChangeMembersAsync(HostedSpace replica, SpaceRecord space, CancellationToken stop)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
@@ -40,6 +41,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         Heap = new NodeHeap(
             node.Settings.Self.Node.Name, node.Settings.Memory, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
+        Recoveries = new RecoverySummary(node.Settings.Self.Node.Name, log.For("recovery"));
         Sweeper = new KeptSweeper(this, log.For("spaces"));
         _defaultRecord =
             new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [node.Settings.Self.Node.Name]);
@@ -86,6 +88,8 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     public KeptReplicas Kept { get; }
 
     public KeptSweeper Sweeper { get; }
+
+    public RecoverySummary Recoveries { get; }
 
     /// <summary>The spaces that reserve a part of this node.</summary>
     public IEnumerable<SpaceRecord> Placed => Catalogue.Current.Spaces.Values.Where(s => s.Hosts.Contains(Self));
@@ -243,6 +247,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             Follow(copy.Catalogue, since, stop);
             if (since == 0) _rebuilds = copy.Catalogue.Version == 0 ? null : new Rebuilds(this, stop);
             seen = copy;
+            Recoveries.Tick(Stopwatch.GetElapsedTime(0), () => !Runners.Any(runner => runner.IsLoading));
             // A cluster that has never had a key space opens no link.
             var isInPool = copy.Catalogue.Version > 0 || Settings.Pool.IsSpare || Catalogue.HasFiles;
             if (isInPool && announcing.IsCompleted) announcing = Exchange.AnnounceAsync(stop);

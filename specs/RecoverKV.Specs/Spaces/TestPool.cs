@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RecoverKV.Client;
 using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Host;
@@ -22,6 +23,9 @@ internal sealed class TestPool : IAsyncDisposable
     public List<RecoverKvTestNode> Nodes { get; } = [];
 
     public RecoverKvClientOptions Options { get; }
+
+    /// <summary>Receives the log of the nodes that <see cref="RestartAsync"/> starts from now on.</summary>
+    public ILoggerFactory? Log { get; set; }
 
     /// <summary>A client of the default space.</summary>
     public RecoverKvClient Admin => _clients[0];
@@ -159,6 +163,6 @@ internal sealed class TestPool : IAsyncDisposable
               http.port = {{_port + 20 + i}}, actors.port = {{_port + 30 + i}}
               {{_settings(name)}}
             }
-            """));
+            """) with { LoggerFactory = Log });
     }
 }
