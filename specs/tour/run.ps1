@@ -1,7 +1,7 @@
-# Runs the README's tour in PowerShell, on the C# files of the current directory, with the `recoverkv` on the path.
+# Runs docs/tour.md in PowerShell, on the C# files of the current directory, with the `recoverkv` on the path.
 # A command must exit with 0 unless its comment says `exit code N`, and must print the text that its comment quotes.
 $ErrorActionPreference = 'Stop'
-$tour = (Get-Content -Raw -Encoding UTF8 "$PSScriptRoot/../../README.md") -split '\n## ' -like 'A tour*'
+$tour = (Get-Content -Raw -Encoding UTF8 "$PSScriptRoot/../../docs/tour.md") -split '\n## ' -like 'From the command line*'
 $first, $lines = [regex]::Matches($tour, '(?s)```(?:sh|powershell)\n(.*?)\n```') |
     ForEach-Object { $_.Groups[1].Value -split '\n' }
 if ($first -ne 'recoverkv up --fresh') { throw "unexpected first command: $first" }

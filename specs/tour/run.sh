@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Runs the README's tour in bash or zsh, on the C# files of the current directory, with the `recoverkv` on the path.
+# Runs docs/tour.md in bash or zsh, on the C# files of the current directory, with the `recoverkv` on the path.
 # A command must exit with 0 unless its comment says `exit code N`, and must print the text that its comment quotes.
 # If RECOVERKV_CONTACT names a cluster, the tour starts none.
 logs=$(mktemp -d) up=
 trap '[ -z "$up" ] || { kill "$up"; wait "$up"; cat "$logs/up"; }; rm -rf "$logs"' EXIT
 fail() { echo "not ok - the tour: $1"; exit 1; }
 
-awk '/^## / {tour = /A tour/} /^```/ {code = /^```(ba)?sh$/; next} tour && code' "$(dirname "$0")/../../README.md" \
-  > "$logs/lines"
+awk '/^## / {tour = /command line/} /^```/ {code = /^```(ba)?sh$/; next} tour && code' \
+  "$(dirname "$0")/../../docs/tour.md" > "$logs/lines"
 exec 3< "$logs/lines"
 read -r line <&3
 [ "$line" = 'recoverkv up --fresh' ] || fail "unexpected first command: $line"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the README's tour with the arm64 tarball, in a guest whose files are all in memory.
+# Runs the tour with the arm64 tarball, in a guest whose files are all in memory.
 set -euo pipefail
 cd "$work"
 cp -a "$cache/arm64/tree" arm
@@ -7,7 +7,7 @@ mkdir -p arm/opt/recoverkv
 tar -xzf "$packages"/*-linux-arm64.tar.gz -C arm/opt/recoverkv --strip-components=1
 # The source of one library is enough input for an emulated CPU.
 mkdir arm/clone
-git -C "$root" archive HEAD README.md specs/tour RecoverKV.Actors | tar -x -C arm/clone
+git -C "$root" archive HEAD docs/tour.md specs/tour RecoverKV.Actors | tar -x -C arm/clone
 echo '127.0.0.1 localhost guest' > arm/etc/hosts
 install /dev/stdin arm/init <<'END'
 #!/bin/bash

@@ -2,9 +2,12 @@
 - name: Start
   expanded: true
   items:
-    - { name: Install and tour, href: ../../../README.md }
+    - { name: Overview, href: ../../../README.md }
+    - { name: Three nodes and a remote actor, href: ../../../docs/three-nodes.md }
+    - { name: Tour, href: ../../../docs/tour.md }
     - { name: Concepts, href: ../../../docs/concepts.md }
     - { name: Guarantees, href: ../../../docs/guarantees.md }
+    - { name: Compared with etcd, href: ../../../docs/comparison.md }
 - name: Use
   items:
     - { name: Command line, href: ../../../docs/use/cli.md }

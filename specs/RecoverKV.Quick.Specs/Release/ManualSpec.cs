@@ -55,6 +55,26 @@ public sealed partial class ManualSpec
         Assert.DoesNotContain(ReleasedLinks, link => IsBroken(Index, link));
 
     [Fact]
+    public void Every_Ask_has_a_timeout()
+    {
+        var asks = Pages.Append(Path.Combine(Repository.Root, "RecoverKV.Client.Akka", "README.md"))
+            .SelectMany(File.ReadLines).Where(line => Ask().IsMatch(line)).ToList();
+        Assert.NotEmpty(asks);
+        Assert.All(asks, line => Assert.Contains(", timeout)", line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_commands_of_the_README_for_three_nodes_are_those_of_the_tested_page()
+    {
+        var section = File.ReadAllText(Path.Combine(Repository.Root, "README.md")).Split("\n## ")
+            .Single(text => text.StartsWith("Three nodes", StringComparison.Ordinal));
+        var commands = section.ReplaceLineEndings("\n").Split('\n')
+            .Where(line => line.StartsWith("dotnet ", StringComparison.Ordinal)).ToList();
+        Assert.Equal(6, commands.Count);
+        Assert.Empty(commands.Except(File.ReadLines(Path.Combine(Repository.Root, "docs", "three-nodes.md"))));
+    }
+
+    [Fact]
     public void A_missing_file_and_a_missing_heading_are_found()
     {
         using var folder = new TemporaryFolder();
@@ -87,6 +107,9 @@ public sealed partial class ManualSpec
 
     [GeneratedRegex(@"^ *```.*?^ *```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
+
+    [GeneratedRegex(@"\.Ask[<(]")]
+    private static partial Regex Ask();
 
     [GeneratedRegex("`[^`]*`")]
     private static partial Regex InlineCode();

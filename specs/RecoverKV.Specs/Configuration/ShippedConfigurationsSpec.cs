@@ -65,6 +65,8 @@ public sealed class ShippedConfigurationsSpec
             // As a node's own file, the reference sets `lease`, which turns the quick fail-over off.
             var options = settings.ProtocolOptions(Guid.Empty, run: 1, seed: 1);
             Assert.Equal(name == "defaults", options is { HasLongLeases: true } or { DropAfter.Ticks: 0 });
+            if (name is "single" or "local")
+                Assert.Equal((true, 14071 + i), (settings.ActorApi.Enabled, settings.ActorApi.Port));
             await nodes.StartAsync(settings);
         }
 

@@ -3,7 +3,7 @@ using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>Runs the README's tour in bash, on a copy of the source and a cluster with free ports.</summary>
+/// <summary>Runs the tour in bash, on a copy of the source and a cluster with free ports.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class TourSpec : IDisposable
 {
@@ -12,7 +12,7 @@ public sealed class TourSpec : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [LinuxFact]
-    public async Task The_commands_of_the_tour_do_what_the_README_says()
+    public async Task The_commands_of_the_tour_do_what_its_page_says()
     {
         foreach (var file in Directory.EnumerateFiles(Repository.Root, "*.cs", SearchOption.AllDirectories))
         {
