@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -17,10 +18,11 @@ internal static class BackupSeal
     /// <summary>Appends the seal and syncs the file. There must be no other writer.</summary>
     public static void Put(string path)
     {
-        using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        using var file = new FileStream(
+            UnlockedFile.Open(path, FileAccess.ReadWrite), FileAccess.ReadWrite, bufferSize: 0);
         var seal = Of(file, file.Length);
         file.Write(seal);
-        FileSync.Flush(file);
+        FileSync.Flush(file.SafeFileHandle, path);
     }
 
     /// <summary>

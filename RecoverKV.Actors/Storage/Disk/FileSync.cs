@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -77,7 +78,7 @@ internal static class FileSync
     public static void FlushDirectory(string path)
     {
         if (OperatingSystem.IsWindows()) return;
-        var descriptor = Open(path, 0);
+        var descriptor = UnlockedFile.OpenDescriptor(path, FileAccess.Read);
         var error = ErrorOf(descriptor);
         // A directory that may be written but not read offers no way to sync it.
         if (error == AccessDenied) return;
@@ -135,10 +136,6 @@ internal static class FileSync
             : null;
 
     private static int ErrorOf(int result) => result < 0 ? Marshal.GetLastPInvokeError() : 0;
-
-    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
 
     [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

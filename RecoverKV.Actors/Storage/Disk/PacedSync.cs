@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -85,8 +86,7 @@ internal sealed class PacedSync(string path) : IDisposable
         }
     }
 
-    private SafeFileHandle Opened =>
-        _file ??= File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+    private SafeFileHandle Opened => _file ??= UnlockedFile.Open(path, FileAccess.ReadWrite);
 
     /// <summary>Makes everything written durable.</summary>
     /// <param name="isThrottled">Whether to pause between the steps.</param>

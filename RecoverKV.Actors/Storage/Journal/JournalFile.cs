@@ -11,6 +11,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -258,7 +259,7 @@ public static class JournalFile
         // Check before opening: a pipe also has length 0, and opening it would block until it has a writer.
         if (new FileInfo(path).Length == 0) return "it is empty";
         Span<byte> header = stackalloc byte[ReadVersion + 1];
-        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var file = new FileStream(UnlockedFile.Open(path, FileAccess.Read), FileAccess.Read);
         return file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length
             && (header[WriteVersion] != header[ReadVersion] || header[WriteVersion] is not (1 or 2))
                 ? $"its header has invalid format versions ({header[WriteVersion]} and {header[ReadVersion]})"

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -82,8 +83,7 @@ internal sealed class RescueSource : IDisposable
     // Returns the read error, if any. A write error is thrown, because it is not damage of the source.
     private static string? Copy(string from, string to)
     {
-        using var source = new FileStream(
-            from, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        using var source = new FileStream(UnlockedFile.Open(from, FileAccess.Read), FileAccess.Read, bufferSize: 0);
         using var target = PrivateFile.Create(to);
         var buffer = new byte[1024 * 1024];
         while (true)

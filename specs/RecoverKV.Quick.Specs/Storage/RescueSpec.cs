@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
@@ -92,7 +93,7 @@ public sealed class RescueSpec : IDisposable
 
     private static string Hash(string file)
     {
-        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var stream = new FileStream(UnlockedFile.Open(file, FileAccess.Read), FileAccess.Read);
         return Convert.ToHexString(SHA256.HashData(stream));
     }
 

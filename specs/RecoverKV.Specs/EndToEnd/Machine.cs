@@ -26,10 +26,11 @@ internal sealed class Machine : IAsyncDisposable
     public string Log => string.Join('\n', _log);
 
     /// <summary>Starts <c>recoverkv</c> with arguments that are separated by spaces.</summary>
-    public Process Start(string arguments)
+    public Process Start(string arguments, string? preload = null)
     {
         var start = TestedProgram.Start(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         start.WorkingDirectory = Folder.Path;
+        if (preload is not null) start.Environment["LD_PRELOAD"] = preload;
         var server = Process.Start(start)!;
         _servers.Add(server);
         server.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
