@@ -91,6 +91,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The bookkeeping of watches, in the replica and again in the fronts.</summary>
     public long Watches => Share(16, 4 * MiB, 256 * MiB);
 
+    /// <summary>Sessions, and the results that they store for retries.</summary>
+    public long Results => Share(64, 6 * MiB, 256 * MiB);
+
     /// <summary>Watch events that wait in the fronts.</summary>
     public long Events => Share(32, 4 * MiB, 512 * MiB);
 

@@ -69,6 +69,7 @@ public sealed partial record NodeSettings
                 BatchesInFlight = (int)Math.Min(Protocol.BatchesInFlight, memory.CatchUp / Protocol.BatchBytes),
                 FetchesInFlight = (int)Math.Min(Protocol.FetchesInFlight, memory.CatchUp / Protocol.FetchBytes),
                 WatchBytes = memory.Watches,
+                ResultBytes = Math.Min(Protocol.ResultBytes, Math.Max(256 * 1024, backed / 16)),
             },
         };
     }

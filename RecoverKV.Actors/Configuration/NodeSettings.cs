@@ -458,6 +458,7 @@ public sealed partial record NodeSettings
             LogBytesInMemory = Buffer("log-memory", 0) ?? memory.Log,
             CatchUpBytes = memory.CatchUp,
             WatchBytes = memory.Watches,
+            ResultBytes = memory.Results,
             LogBytesKept = read.Size("log.keep", 0, MaxBuffer),
             AnswerBytes = frameSize / 2,
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),

@@ -147,6 +147,9 @@ public sealed record ProtocolOptions
     /// <summary>R9: the bounds of the sessions. Not for nodes to choose.</summary>
     internal SessionLimits Sessions { get; init; } = SessionLimits.Standard;
 
+    /// <summary>R9: the initial <see cref="SessionTable.MemoryLimit"/>.</summary>
+    internal long ResultBytes { get; init; } = long.MaxValue;
+
     /// <summary>R6: how rough the index of facts may be. Not for nodes to choose.</summary>
     internal long PieceBytes { get; init; } = FactIndex.PieceBytes;
 

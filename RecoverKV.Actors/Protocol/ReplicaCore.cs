@@ -63,7 +63,8 @@ public sealed partial class ReplicaCore
     internal int CommonVersion => _parts.Upkeep.CommonVersion;
 
     /// <summary>An empty state with the limits of these options.</summary>
-    internal static KeyValueState NewState(ProtocolOptions options) => new(options.Sessions, options.RequestLimits);
+    internal static KeyValueState NewState(ProtocolOptions options) =>
+        new(options.Sessions, options.RequestLimits) { Sessions = { MemoryLimit = options.ResultBytes } };
 
     /// <summary>Before <see cref="Start"/>: each event of the journal, in order.</summary>
     /// <exception cref="InvariantViolationException">The events contradict each other, so the journal is

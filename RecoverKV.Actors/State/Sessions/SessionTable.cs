@@ -38,6 +38,12 @@ public sealed class SessionTable
     /// <summary>The approximate memory used by all stored responses.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>An upper estimate of the heap that all sessions and their responses take.</summary>
+    internal long HeldBytes => Bytes + 256L * Count;
+
+    /// <summary>The memory that this replica has for <see cref="HeldBytes"/>. It is not replicated.</summary>
+    internal long MemoryLimit { get; set; } = long.MaxValue;
+
     /// <summary>Opens a session whose id is the uid of the entry.</summary>
     public void Open(Uid uid) => Open(uid, 0);
 
