@@ -56,5 +56,6 @@
     - { name: Key spaces, href: ../../../docs/internals/spaces.md }
     - { name: Runtime and client, href: ../../../docs/internals/runtime.md }
     - { name: The native program, href: ../../../docs/internals/native.md }
+    - { name: macOS, href: ../../../docs/internals/platforms.md }
     - { name: Testing, href: ../../../docs/internals/testing.md }
     - { name: Results, href: ../../../docs/internals/results.md }
