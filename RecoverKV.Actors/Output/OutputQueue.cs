@@ -1,3 +1,5 @@
+using RecoverKV.Client.Threading;
+
 namespace RecoverKV.Actors.Output;
 
 /// <summary>
@@ -83,19 +85,10 @@ internal sealed class OutputQueue<T>(Action<T> write, Func<long, T> dropped, int
         _overflow = 0;
     }
 
-    private void StartThread()
-    {
-        try
-        {
-            // Without the caller's execution context, whose logging scopes would apply to all later items.
-            new Thread(Run) { IsBackground = true, Name = "output" }.UnsafeStart();
-            _hasThread = true;
-        }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
-        {
-            // The process is out of threads or file descriptors. The next item tries again.
-        }
-    }
+    // Without the caller's execution context, whose logging scopes would apply to all later items. If the thread is
+    // refused, the next item tries again.
+    private void StartThread() =>
+        _hasThread = OptionalThread.TryStart(new Thread(Run) { IsBackground = true, Name = "output" });
 
     private void Run()
     {

@@ -43,6 +43,14 @@ internal sealed class StandardStream : WriteOnlyStream
     /// <summary>Writes a line to standard error by the least code there is, for when little works any more.</summary>
     public static void WriteError(string line) => Error.Write(Encoding.UTF8.GetBytes(line + "\n"));
 
+    /// <summary>Writes the last line of a process, without allocating. It gives up if a pipe stays full for a second,
+    /// except on Windows.</summary>
+    public void WriteLast(ReadOnlySpan<byte> line)
+    {
+        var wanted = new Native.Poll { Descriptor = _descriptor, Events = Writable };
+        if (OperatingSystem.IsWindows() || Native.Wait(ref wanted, 1, 1000) != 0) Write(line);
+    }
+
     /// <summary>Writes a line of a log to standard error. If a full disk took only a part of the previous line, this
     /// one still begins a new line.</summary>
     /// <exception cref="IOException">The line was not written completely.</exception>

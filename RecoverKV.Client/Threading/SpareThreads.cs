@@ -15,33 +15,12 @@ internal sealed class SpareThreads(string name, int maxSpare, TimeSpan linger, S
     private int _spare;
 
     /// <summary>Runs work that does not throw. Returns false if the system refuses a further thread.</summary>
-    public bool TryRun(Action work)
-    {
-        try
-        {
-            Run(work);
-            return true;
-        }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
-        {
-            return false;
-        }
-    }
+    public bool TryRun(Action work) => TryHandOver(work) || OptionalThread.TryStart(NewThread(work));
 
     /// <summary>Runs work that does not throw.</summary>
     public void Run(Action work)
     {
-        lock (_handedOver)
-        {
-            if (_spare > _handedOver.Count)
-            {
-                _handedOver.Enqueue(work);
-                Monitor.Pulse(_handedOver);
-                return;
-            }
-        }
-
-        new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart(new Queue<Action>([work]));
+        if (!TryHandOver(work)) NewThread(work).UnsafeStart();
     }
 
     /// <inheritdoc/>
@@ -57,10 +36,26 @@ internal sealed class SpareThreads(string name, int maxSpare, TimeSpan linger, S
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void RunNext(Queue<Action> own) => own.Dequeue().Invoke();
 
-    private void Work(object? state)
+    private bool TryHandOver(Action work)
+    {
+        lock (_handedOver)
+        {
+            if (_spare <= _handedOver.Count) return false;
+            _handedOver.Enqueue(work);
+            Monitor.Pulse(_handedOver);
+            return true;
+        }
+    }
+
+    private Thread NewThread(Action work)
+    {
+        var own = new Queue<Action>([work]);
+        return new Thread(() => Work(own)) { IsBackground = true, Name = name };
+    }
+
+    private void Work(Queue<Action> own)
     {
         SynchronizationContext.SetSynchronizationContext(context);
-        var own = (Queue<Action>)state!;
         do RunNext(own);
         while (TryTake(own));
     }

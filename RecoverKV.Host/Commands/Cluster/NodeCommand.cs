@@ -102,6 +102,7 @@ internal static class NodeCommand
     private static async Task ServeAsync(Terminal terminal, NodeSettings settings, NodeLogger log, bool stopWithInput)
     {
         OpenFileLimit.CheckForNode();
+        OutOfMemoryExit.Install(settings);
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
