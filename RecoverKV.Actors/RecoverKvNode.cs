@@ -180,6 +180,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 _ => owner.Failed(new NodeFailedException(
                     $"{settings.Self.Node} has stopped: its actor system was terminated")),
                 TaskScheduler.Default);
+            _ = context.Closed.Task.ContinueWith(
+                closed => owner.Failed(NodeSockets.PortLost($"the native port of {settings.Self.Node}", closed.Result)),
+                TaskScheduler.Default);
             return new RecoverKvNode(
                 settings, folder, system, owner, supervisor, gateway, notice, log, closesLog: sharedLog is null);
         }

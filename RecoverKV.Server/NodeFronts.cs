@@ -34,12 +34,12 @@ internal sealed class NodeFronts : IAsyncDisposable
     private readonly Meter? _meter;
     private MetricsExport? _export;
 
-    public NodeFronts(NodeSettings settings, NodeLogger log)
+    public NodeFronts(NodeSettings settings, NodeLogger log, Action<NodeFailedException> fail)
     {
         (_settings, _log) = (settings, log);
         if (settings.Http.Enabled || settings.Etcd.Enabled || settings.Otlp.Endpoint is not null)
             _meter = new Meter(MetricsExport.MeterName);
-        Store = new NodeStore(settings, new NodeMetrics(_meter));
+        Store = new NodeStore(settings, new NodeMetrics(_meter)) { Fail = fail };
     }
 
     /// <summary>Whether the node has a process of its own. An application that embeds one may connect as soon as the

@@ -25,13 +25,13 @@ public sealed class RecoverKvServer : IAsyncDisposable
     private readonly NodeFronts _fronts;
     private readonly Action _crash;
     private volatile bool _isAborted;
-    private volatile bool _hasCrashed;
+    private NodeFailedException? _failure;
 
     private RecoverKvServer(NodeSettings settings, NodeLogger? processLog)
     {
         Settings = settings;
         _log = processLog ?? settings.CreateLog(StandardStream.WriteLogLine);
-        _fronts = new NodeFronts(settings, _log) { IsProgram = processLog is not null };
+        _fronts = new NodeFronts(settings, _log, Fail) { IsProgram = processLog is not null };
         _crash = processLog is null ? Crash : UncleanExit.Now;
         // The node inherits neither the caller's synchronization context nor its logging scopes and trace.
         using (ExecutionContext.SuppressFlow())
@@ -134,7 +134,13 @@ public sealed class RecoverKvServer : IAsyncDisposable
     // The process belongs to the application, so an injected crash ends only the server.
     private void Crash()
     {
-        (_hasCrashed, _isAborted) = (true, true);
+        _isAborted = true;
+        Fail(new NodeFailedException($"{Settings.Self.Node} was crashed by fault injection"));
+    }
+
+    private void Fail(NodeFailedException failure)
+    {
+        Interlocked.CompareExchange(ref _failure, failure, null);
         BeginStop();
     }
 
@@ -165,7 +171,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         await fronts.StartAsync();
         while (await RunNodeAsync() == NodeExit.Restart && !_stopping.IsCancellationRequested)
             report(new LoggedEvent(LogEvents.NodeRestarting, "restarting the node"));
-        if (_hasCrashed) throw new NodeFailedException($"{Settings.Self.Node} was crashed by fault injection");
+        if (Volatile.Read(ref _failure) is { } failure) throw failure;
     }
 
     private async Task<NodeExit> RunNodeAsync()

@@ -142,6 +142,8 @@ internal sealed class SocketTransport : Transport
     /// <inheritdoc/>
     public override Task<bool> Shutdown()
     {
+        // Akka also calls this when one of its remoting actors has failed, and lets the actor system run on.
+        _context.Closed.TrySetResult(null);
         _ends = true;
         _stopListening();
         _handshakes.Close();
@@ -214,7 +216,7 @@ internal sealed class SocketTransport : Transport
         var listener = await _listener.Task.ConfigureAwait(false);
         await NodeSockets.AcceptAllAsync(
             server.AcceptAsync, socket => _clients.Errors.Observe("a handshake", WelcomeAsync(socket, listener)),
-            _warnings).ConfigureAwait(false);
+            _warnings, cause => _context.Closed.TrySetResult(cause)).ConfigureAwait(false);
     }
 
     /// <summary>What was accepted becomes a connection once it has said what it is for.</summary>

@@ -34,6 +34,10 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>Whom clients talk to, once it is there.</summary>
     public Task<IActorRef> Gateway => _gateway.Task;
 
+    /// <summary>Completed by the transport when it no longer accepts connections, with the cause if it has one.
+    /// </summary>
+    public TaskCompletionSource<Exception?> Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>The cluster's secret. It is empty where certificates authenticate nodes, and in a single node that
     /// accepts no peers.</summary>
     public byte[] Secret => _secret.Value;

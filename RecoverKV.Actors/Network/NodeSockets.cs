@@ -31,8 +31,18 @@ internal static class NodeSockets
         return (socket, StreamOf(socket));
     }
 
-    /// <summary>Passes on the connections of a listener until that is disposed.</summary>
-    public static async Task AcceptAllAsync(Func<Task<Socket>> accept, Action<Socket> serve, RateLimitedLog warnings)
+    /// <summary>Passes on the connections of a listener until that is disposed. Any other end is reported to
+    /// <paramref name="failed"/>.</summary>
+    public static async Task AcceptAllAsync(
+        Func<Task<Socket>> accept, Action<Socket> serve, RateLimitedLog warnings, Action<Exception> failed)
+    {
+        var accepting = AcceptUntilDisposedAsync(accept, serve, warnings);
+        await accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (accepting.Exception?.InnerException is { } cause) failed(cause);
+    }
+
+    private static async Task AcceptUntilDisposedAsync(
+        Func<Task<Socket>> accept, Action<Socket> serve, RateLimitedLog warnings)
     {
         while (true)
         {
@@ -52,6 +62,15 @@ internal static class NodeSockets
                 await Task.Delay(AcceptAgain, NodeThreads.Time).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>The failure of a node that has lost one of its ports.</summary>
+    /// <param name="port">What the port serves.</param>
+    /// <param name="cause">What has ended it, if that is known.</param>
+    public static NodeFailedException PortLost(string port, Exception? cause)
+    {
+        var message = $"{port} has stopped accepting connections; restart the node";
+        return cause is null ? new(message) : new($"{message}. The cause: {cause.Message}", cause);
     }
 
     /// <summary>Owns a socket that listens.</summary>

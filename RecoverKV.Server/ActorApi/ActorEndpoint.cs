@@ -51,7 +51,8 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         _partialFrames = new ByteBudget(settings.Memory.NativeRequests);
         foreach (var listener in listeners)
             _ = NodeSockets.AcceptAllAsync(
-                listener.AcceptAsync, socket => _errors.Observe("a handshake", ServeAsync(socket)), _warnings);
+                listener.AcceptAsync, socket => _errors.Observe("a handshake", ServeAsync(socket)), _warnings,
+                cause => node.Fail(NodeSockets.PortLost("the actor API", cause)));
     }
 
     /// <summary>The port that the endpoint listens on.</summary>

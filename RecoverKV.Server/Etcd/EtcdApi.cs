@@ -62,6 +62,7 @@ internal sealed class EtcdApi
         Credentials = node.EtcdCredentials ?? node.Credentials,
         HasCertificateUsers = node.Settings.Etcd.HasCertificateUsers,
         Configure = kestrel => Configure(kestrel, node.Budget),
+        Failed = node.Fail,
     };
 
     public static void Configure(KestrelServerOptions kestrel, CallBudget budget)

@@ -38,6 +38,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
                 MaxConnections = MaxConnections,
                 Credentials = settings.Tls ? node.Credentials : null,
                 ChecksCertificates = true,
+                Failed = node.Fail,
             });
         new Probes(node).AddTo(Routes);
         if (metrics is not null) Routes.Get("/metrics", metrics.ScrapeAsync);

@@ -44,6 +44,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
                 Protocols = HttpProtocols.Http2,
                 MaxConnections = MaxConnections,
                 Credentials = options.Credentials,
+                Failed = options.LocalNode?.Fail,
                 Configure = kestrel => SetLimits(kestrel.Limits),
                 OnConnection = (connection, next) =>
                     options.Metrics.WhileConnectedAsync(Front.Original, () => next(connection)),

@@ -30,6 +30,9 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings { get; } = settings;
 
+    /// <summary>Ends the server, because one of its fronts cannot go on.</summary>
+    public Action<NodeFailedException> Fail { get; init; } = static _ => { };
+
     /// <summary>What the node and its fronts count.</summary>
     public NodeMetrics Metrics { get; } = metrics ?? new NodeMetrics();
 

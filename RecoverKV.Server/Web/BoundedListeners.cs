@@ -14,7 +14,9 @@ namespace RecoverKV.Server.Web;
 /// that are kept for files and nodes. Kestrel by itself accepts all connections first, and counts them later.</summary>
 /// <param name="connections">The connections of the port.</param>
 /// <param name="opening">See <see cref="WebPort.Opening"/>.</param>
-internal sealed class BoundedListeners(PortConnections connections, Task opening) : IConnectionListenerFactory
+/// <param name="failed">Gets the exception on which Kestrel silently stops accepting connections.</param>
+internal sealed class BoundedListeners(PortConnections connections, Task opening, Action<Exception> failed)
+    : IConnectionListenerFactory
 {
     private const int KeepAliveSeconds = 30;
 
@@ -28,7 +30,7 @@ internal sealed class BoundedListeners(PortConnections connections, Task opening
             opening.IsCompleted
                 ? await TransportOf(Bind).BindAsync(endpoint, cancellationToken)
                 : new ReservedListener(endpoint, Bind, opening, socket => TransportOf(_ => socket)),
-            connections);
+            connections, failed);
 
     private static SocketTransportFactory TransportOf(Func<EndPoint, Socket> bind) => new(
         Options.Create(new SocketTransportOptions
@@ -50,11 +52,25 @@ internal sealed class BoundedListeners(PortConnections connections, Task opening
         return socket;
     }
 
-    private sealed class Listener(IConnectionListener inner, PortConnections connections) : IConnectionListener
+    internal sealed class Listener(IConnectionListener inner, PortConnections connections, Action<Exception> failed)
+        : IConnectionListener
     {
         public EndPoint EndPoint => inner.EndPoint;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            try
+            {
+                return await AcceptWithinBoundsAsync(cancellationToken);
+            }
+            catch (Exception e)
+            {
+                failed(e);
+                throw;
+            }
+        }
+
+        private async ValueTask<ConnectionContext?> AcceptWithinBoundsAsync(CancellationToken cancellationToken)
         {
             var files = FileDescriptorBudget.OfProcess;
             while (await inner.AcceptAsync(cancellationToken) is { } connection)

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
@@ -48,6 +49,9 @@ internal sealed record WebPort(string Name, string Host, int Port, string Remedy
 
     /// <summary>Until this completes, the addresses are reserved, and refuse connections.</summary>
     public Task Opening { get; init; } = Task.CompletedTask;
+
+    /// <summary>Called if the port stops accepting connections by itself.</summary>
+    public Action<NodeFailedException>? Failed { get; init; }
 
     /// <summary>Sets the front's other limits and options.</summary>
     public Action<KestrelServerOptions> Configure { get; init; } = static _ => { };

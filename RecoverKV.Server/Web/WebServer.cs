@@ -43,8 +43,9 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
             options.ConfigureEndpointDefaults(
                 listen => listen.Use(next => connection => application.RunAsync(connection, next)));
             foreach (var url in port.Addresses) await AddAsync(options, url);
-            _kestrel = new KestrelServer(
-                Options.Create(options), new BoundedListeners(_connections, port.Opening), NullLoggerFactory.Instance);
+            var listeners = new BoundedListeners(
+                _connections, port.Opening, cause => port.Failed?.Invoke(NodeSockets.PortLost(port.Name, cause)));
+            _kestrel = new KestrelServer(Options.Create(options), listeners, NullLoggerFactory.Instance);
             await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (Exception e) when (e is IOException or SocketException)
