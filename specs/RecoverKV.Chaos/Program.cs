@@ -123,6 +123,7 @@ internal static partial class Program
         soak.SetAction((o, end) => SizeAsync(o, run => run.SoakAsync(o.GetValue(Minutes)), end));
         root.Add(soak);
         root.Add(S3.S3Command.Create());
+        root.Add(Heap.HeapCommand.Create());
         root.Add(check);
         root.Add(client);
         var parsed = root.Parse(arguments);
