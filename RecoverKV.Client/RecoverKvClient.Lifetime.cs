@@ -77,7 +77,8 @@ public sealed partial class RecoverKvClient
 
     /// <summary>
     /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may
-    /// have been applied, with <see cref="OutcomeUnknownException"/>.
+    /// have been applied, with <see cref="OutcomeUnknownException"/>. A client that has written also tells the cluster
+    /// to drop the results that it keeps for retries, and waits up to 0.2 s for that.
     /// </summary>
     public ValueTask DisposeAsync() => new(ClientCall.Run(CloseAsync));
 
@@ -85,6 +86,8 @@ public sealed partial class RecoverKvClient
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
         _core.Close("the client was closed.");
+        if (_core.Writes.ReleaseResults() is { } released)
+            await Loop.WaitAsync(released, TimeSpan.FromMilliseconds(Timing.Release), default).ConfigureAwait(false);
         // Closing a socket while the loop waits for it would reset the connection.
         await Loop.YieldAsync().ConfigureAwait(false);
         _connections.Close();

@@ -14,6 +14,9 @@ internal static class Timing
     /// than a call lasts.</summary>
     internal const int Connect = 2000;
 
+    /// <summary>A client that is being disposed waits this long for the cluster to drop its stored results.</summary>
+    internal const int Release = 200;
+
     /// <summary>The time limit of a login. A node hashes one password in about 0.2 s, and others may be queued.
     /// </summary>
     internal const int Login = 10_000;

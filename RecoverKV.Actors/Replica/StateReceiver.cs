@@ -15,7 +15,7 @@ internal sealed class StateReceiver(ReplicaCore core, IActorRef writer, ClientLo
     // free part of it.
     private long Memory => core.Applied == Uid.Zero ? long.MaxValue
         : core.Space.Allowed is not null ? 0
-        : core.Space.MemoryQuota - core.State.Bytes - core.State.Keys.HistoryBytes - core.State.Sessions.Bytes;
+        : core.Space.MemoryQuota - core.State.Bytes - core.State.Keys.HistoryBytes - core.State.Sessions.HeldBytes;
 
     /// <summary>The memory of the incoming state.</summary>
     public long Bytes { get; private set; }

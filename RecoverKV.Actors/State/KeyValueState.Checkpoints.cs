@@ -107,6 +107,7 @@ public sealed partial class KeyValueState
         if (totals.Compacted == long.MinValue) throw new FormatException("its compacted revision is out of range");
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));
         LacksHistory = totals.Compacted < 0;
+        Sessions.Restored();
         _leases.Clock.Restore(totals.LeaseClock);
         _keys.History.Compact(Compacted);
         if (totals.Differs(Totals) is { } wrong)

@@ -45,6 +45,9 @@ public sealed partial class KeyValueState
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
 
+    /// <summary>An empty state for a rescue or a restore, which has no retries to answer (R9).</summary>
+    internal static KeyValueState Offline() => new() { Sessions = { MemoryLimit = 6 * 1024 * 1024 } };
+
     /// <summary>The limits that the <c>Check</c> methods use. Applying a request never depends on them.</summary>
     internal RequestLimits Limits { get; set; }
 

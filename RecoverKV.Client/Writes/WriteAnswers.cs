@@ -78,9 +78,13 @@ internal sealed partial class WritePipeline
         }
 
         foreach (var (write, answer) in ended) End(write, answer);
+        if (_released is { } released && replies.Answers.Any(IsOfRelease)) released.TrySetResult();
         if (coalescer) _coalescer.Begin();
         Send();
     }
+
+    private bool IsOfRelease(WriteAnswer answer) =>
+        answer.Session == _closedSession?.Id && answer.Number == _closedSession.Next;
 
     /// <summary>The answer names the request; a late or repeated answer finds none.</summary>
     private PendingWrite? Find(WriteAnswer answer)

@@ -35,6 +35,12 @@ internal sealed partial class WritePipeline
     /// <summary>The request that opens a session.</summary>
     private PendingWrite? _opening;
 
+    /// <summary>The session that was current when the pipeline was closed.</summary>
+    private SessionWindow? _closedSession;
+
+    /// <summary>Completes with the response to <see cref="ReleaseResults"/>.</summary>
+    private TaskCompletionSource? _released;
+
     private long _lastOrder;
     private long _pauseUntil;
     private int _refusals;
@@ -147,8 +153,26 @@ internal sealed partial class WritePipeline
         lock (_gate)
         {
             _closed ??= reason;
+            _closedSession ??= _session;
             EndAll(reason);
         }
+    }
+
+    /// <summary>After <see cref="Close"/>: asks the sequencer once to drop the results that the session has stored.
+    /// Returns a task that completes if it responds, or null if nothing was sent.</summary>
+    internal Task? ReleaseResults()
+    {
+        if (_map.Table is not { Sequencer: { IsThere: true } sequencer } table) return null;
+        WriteRequest request;
+        lock (_gate)
+        {
+            if (_closedSession is not { Next: > 1 and var next } session) return null;
+            request = WriteRequestCodec.Create(session.Id, next, lowWater: next + 1, []);
+            _released = new TaskCompletionSource();
+        }
+
+        _send(sequencer, new WriteBatch([request], table.View.Cluster));
+        return _released.Task;
     }
 
     private void EndAll(string reason)

@@ -34,6 +34,8 @@ internal static class MutationSearch
         InjectedBugs.ShrinkWithoutMajority,
         InjectedBugs.NoWaitForLease,
         InjectedBugs.SessionsNotReplicated,
+        InjectedBugs.ForgottenRunsAgain,
+        InjectedBugs.DroppedVersionsNotCounted,
         InjectedBugs.HealBeyondCommitted,
         InjectedBugs.AnyClusterTrusted,
         InjectedBugs.LossIgnored,
@@ -153,6 +155,7 @@ internal static class MutationSearch
         InjectedBugs.LossIgnored => IsFrequent(Faults.LostTail, run),
         InjectedBugs.SessionOrderLost =>
             run.Options.Sessions.Sessions < run.Clients && run.MeanBetweenCheckpoints > TimeSpan.Zero,
+        InjectedBugs.ForgottenRunsAgain or InjectedBugs.DroppedVersionsNotCounted => run.IsShortOfResults,
         InjectedBugs.QuotaIgnored => run.Options.MemoryQuota < long.MaxValue,
         InjectedBugs.PartialDeleteVisible => run.Options.DeletesPerStep < run.Keys,
         InjectedBugs.LeaseAgesIgnored or InjectedBugs.EndedLeasesKept => run.Coordination.Leases,

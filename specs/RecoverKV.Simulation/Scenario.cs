@@ -26,6 +26,10 @@ public sealed record Scenario
     /// request to confirm a read.</summary>
     public bool HasOlderNodes { get; init; }
 
+    /// <summary>R9: whether each process has its own small amount of memory for stored responses, and clients release
+    /// theirs now and then.</summary>
+    public bool IsShortOfResults { get; init; }
+
     /// <summary>The drill that follows the run, if any.</summary>
     internal Drill? Drill { get; init; }
 
@@ -240,6 +244,7 @@ public sealed record Scenario
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
             MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 0, 0, 0, 0.5, 1, 1),
             HasOlderNodes = new Prng(seed ^ 0x01DE).Chance(0.2),
+            IsShortOfResults = new Prng(seed ^ 0x4E50).Chance(0.2),
             Drill = new Prng(seed ^ 0xD210).Pick(Enum.GetValues<Drill>()),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),

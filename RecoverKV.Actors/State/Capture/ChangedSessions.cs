@@ -15,6 +15,9 @@ internal sealed class ChangedSessions(int maxEvicted)
     /// <summary>Whether the next capture must have all sessions.</summary>
     public bool IsAll { get; private set; }
 
+    /// <summary>The heap that the sets and the list take.</summary>
+    public long HeldBytes => 20L * (_changed.Capacity + _captured.Capacity) + 8L * _ended.Capacity;
+
     /// <summary>The session is about to change, or is new.</summary>
     public void Changing(Session session)
     {
@@ -61,7 +64,7 @@ internal sealed class ChangedSessions(int maxEvicted)
             Emit(session);
         }
 
-        _part = null;
+        (_part, _captured) = (null, []);
         return part;
     }
 

@@ -7,13 +7,10 @@ namespace RecoverKV.Actors.State.Capture;
 /// <param name="state">An empty state.</param>
 internal sealed class StateLoader(KeyValueState state)
 {
-    // Sessions arrive by id, but are restored in the order of their last use.
-    private readonly List<SessionRecord> _sessions = [];
-    private long _sessionBytes;
     private ReadOnlyMemory<byte> _lastKey;
 
     /// <summary>The approximate memory of what has been added.</summary>
-    public long Bytes => state.Bytes + state.Keys.HistoryBytes + _sessionBytes;
+    public long Bytes => state.Bytes + state.Keys.HistoryBytes + state.Sessions.HeldBytes;
 
     /// <exception cref="FormatException">The part is malformed.</exception>
     public void Add(StateChunk chunk)
@@ -35,13 +32,7 @@ internal sealed class StateLoader(KeyValueState state)
         state.Keys.Keys.Index(chunk.Totals.Keys);
         foreach (var lease in part.Leases) state.Restore(lease);
         foreach (var row in part.History) state.Restore(row);
-        foreach (var session in part.Sessions)
-        {
-            if (_sessions is [.., var last] && last.Id == session.Id) _sessions[^1] = last.With(session);
-            else _sessions.Add(session);
-            _sessionBytes += session.Answers.Sum(SessionTable.Size);
-        }
-
+        foreach (var session in part.Sessions) state.Sessions.Restore(session);
         state.Restore(part.Access);
     }
 
@@ -50,7 +41,6 @@ internal sealed class StateLoader(KeyValueState state)
     public KeyValueState Finish(Uid at, StateTotals totals)
     {
         state.Restore([], totals);
-        foreach (var session in _sessions.OrderBy(session => session.Used)) state.Sessions.Restore(session);
         state.Restored(at, totals);
         return state;
     }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.State.Capture;
+using RecoverKV.Actors.State.Sessions;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -17,15 +18,34 @@ internal readonly record struct KeyRecord(
 /// <param name="Id">The uid that opened it.</param>
 /// <param name="LowWater">Requests with lower numbers are not answered any more.</param>
 /// <param name="Used">The uid of its last use, which determines the eviction order.</param>
-/// <param name="Answers">The stored responses, in ascending order of request number.</param>
+/// <param name="Held">The stored responses in ascending order of request number, without the forgotten ones.</param>
 /// <param name="Owner">R16: the <see cref="Rights.Owner"/> that opened it; 0 if no user did.</param>
-internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAnswer[] Answers, long Owner = 0)
+/// <param name="Forgotten">R9: the responses that the replica had no memory for; null if there are none.</param>
+internal sealed record SessionRecord(
+    long Id, long LowWater, long Used, WriteAnswer[] Held, long Owner = 0, ForgottenAnswers? Forgotten = null)
 {
+    /// <summary>All responses as a checkpoint has them, in ascending order of request number. Each call creates them
+    /// anew, because the forgotten responses of a whole capture may not fit into memory.</summary>
+    public WriteAnswer[] Answers
+    {
+        get
+        {
+            var held = Array.ConvertAll(Held, StoredAnswer.ForCheckpoint);
+            var forgotten = Forgotten?.All().Select(a => StoredAnswer.Forgotten(Id, a.Number, a.Size));
+            return forgotten is null ? held : [.. forgotten.Concat(held).OrderBy(a => a.Number)];
+        }
+        init => (Held, Forgotten) = (value, null);
+    }
+
+    /// <summary>The <see cref="SessionTable.Size"/> of all responses.</summary>
+    public long Bytes => Held.Sum(SessionTable.Size) + (Forgotten?.All().Sum(a => a.Size) ?? 0);
+
     /// <summary>Appends the responses from another part of the same session, skipping duplicates.</summary>
     public SessionRecord With(SessionRecord part)
     {
-        var last = Answers.Length == 0 ? long.MinValue : Answers[^1].Number;
-        return this with { Answers = [.. Answers, .. part.Answers.Where(a => a.Number > last)] };
+        var answers = Answers;
+        var last = answers.Length == 0 ? long.MinValue : answers[^1].Number;
+        return this with { Answers = [.. answers, .. part.Answers.Where(a => a.Number > last)] };
     }
 }
 
@@ -84,5 +104,5 @@ internal sealed class StatePart
     /// <summary>The approximate size of the records.</summary>
     public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length) + Rows.Sum(r => (long)r.Records.Length)
         + History.Sum(r => (long)r.Bytes.Length) + 32L * Leases.Count
-        + Sessions.Sum(s => s.Answers.Sum(SessionTable.Size)) + Access.Sum(r => (long)r.Bytes.Length);
+        + Sessions.Sum(s => s.Bytes) + Access.Sum(r => (long)r.Bytes.Length);
 }

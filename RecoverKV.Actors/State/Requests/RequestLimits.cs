@@ -37,12 +37,13 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     public string? Check(WriteRequest request)
     {
         if (request.Session < 0 || request.Number <= 0) return "the session or request number is out of range";
-        if (request.LowWater < 0 || request.LowWater > request.Number)
+        if (request.LowWater < 0 || request.LowWater > request.Number && !request.IsRelease)
             return "the low-water mark is negative or greater than the request number";
         if (request.Principal is not null) return "only the sequencer can set a write's principal";
         if (request.Session == 0)
             return request.Operations.Length == 0 && request.Command is null ? null : "a write requires a session";
         if (request.Encoded.Length > Request) return $"a write must not exceed {Request} bytes";
+        if (request.IsRelease) return null;
         if (request.Command is { } command) return Check(command);
         if (request.Operations.Length is 0 or > ClientLimits.Operations)
             return $"a write must have 1 to {ClientLimits.Operations} operations";

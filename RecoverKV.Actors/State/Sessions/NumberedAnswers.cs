@@ -1,3 +1,4 @@
+using RecoverKV.Actors.State.Sessions;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -12,11 +13,32 @@ internal sealed class NumberedAnswers
     private WriteAnswer[] _answers = [];
     private int _from;
 
+    // No response with a lower number has previous versions.
+    private long _previousFrom;
+
     public int Count { get; private set; }
 
     /// <summary>The response with the lowest number, which must exist.</summary>
     public WriteAnswer Lowest =>
         Count > 0 ? _answers[_from] : throw new InvalidOperationException("the session has no stored response");
+
+    /// <summary>The heap that this object takes, without the responses.</summary>
+    public long HeldBytes => 40 + StoredAnswer.ArrayBytes(8 * _answers.Length);
+
+    /// <summary>The lowest response that has previous versions; null if none has.</summary>
+    public WriteAnswer? LowestWithPrevious()
+    {
+        for (var at = At(_previousFrom); at < _from + Count; at++)
+        {
+            _previousFrom = _answers[at].Number;
+            if (StoredAnswer.HasPrevious(_answers[at])) return _answers[at];
+        }
+
+        return null;
+    }
+
+    /// <summary>Replaces the response that has the same number.</summary>
+    public void Replace(WriteAnswer answer) => _answers[At(answer.Number)] = answer;
 
     public WriteAnswer? Find(long number) =>
         At(number) is var at && at < _from + Count && _answers[at].Number == number ? _answers[at] : null;
@@ -30,13 +52,15 @@ internal sealed class NumberedAnswers
         var at = At(answer.Number);
         if (at < _from + Count) Array.Copy(_answers, at, _answers, at + 1, _from + Count - at);
         _answers[at] = answer;
+        _previousFrom = Math.Min(_previousFrom, answer.Number);
         Count++;
     }
 
     public void RemoveLowest()
     {
         _answers[_from++] = null!;
-        if (--Count == 0) _from = 0;
+        if (--Count == 0) (_answers, _from) = ([], 0);
+        else if (_answers.Length > 4 * Count + 4) Resize();
     }
 
     // The first index whose response has this number or a higher one.
@@ -58,7 +82,7 @@ internal sealed class NumberedAnswers
     // Moves the responses to the start of an array with space for twice their count.
     private void Resize()
     {
-        var size = Math.Max(4, 2 * Count);
+        var size = Math.Max(2, 2 * Count);
         var target = size == _answers.Length ? _answers : new WriteAnswer[size];
         Array.Copy(_answers, _from, target, 0, Count);
         if (target == _answers) Array.Clear(target, Count, target.Length - Count);

@@ -23,4 +23,10 @@ internal sealed record SessionLimits
     /// therefore uses at most 17 MiB, and a write cannot evict other sessions by replacing large values.
     /// </summary>
     public int PreviousBytes { get; init; } = 4 * 1024;
+
+    /// <summary>
+    /// Responses may take this much heap whatever the <see cref="SessionTable.MemoryLimit"/>: about the last thousand
+    /// writes, which clients may still retry. Replicas may differ in this limit alone.
+    /// </summary>
+    public long MinHeldBytes { get; init; } = 256 * 1024;
 }

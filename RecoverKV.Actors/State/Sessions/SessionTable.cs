@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State.Sessions;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -11,6 +12,8 @@ namespace RecoverKV.Actors.State;
 /// <remarks>
 /// A session is opened by an entry, and the entry's uid is its id, so that a late copy of a request can never revive
 /// an evicted session (Ongaro, Consensus: Bridging Theory and Practice, §6.3).
+/// <para>Only the numbers and sizes of the responses decide what is executed and evicted. A replica that is above its
+/// <see cref="MemoryLimit"/> can therefore free the rest by itself.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SessionTable
@@ -24,25 +27,48 @@ public sealed class SessionTable
     /// <summary>The approximate memory used by a transaction's outcome, without its read results.</summary>
     internal const long TransactionBytes = 40;
 
+    // The heap of one entry of the dictionary, with its bucket.
+    private const long EntryBytes = 28;
+
     private readonly SessionLimits _limits;
     private readonly Dictionary<long, Session> _sessions = [];
     private readonly LinkedList<Session> _leastRecentFirst = new();
     private readonly ChangedSessions _changed;
+    private readonly OldestAnswers _oldest, _oldestWithPrevious;
+    private SessionHeap _heap;
+    private long _memoryLimit = long.MaxValue;
 
-    internal SessionTable(SessionLimits limits, int maxEvicted) =>
+    internal SessionTable(SessionLimits limits, int maxEvicted)
+    {
         (_limits, _changed) = (limits, new ChangedSessions(maxEvicted));
+        _oldest = new OldestAnswers(_sessions, static session => session.Oldest);
+        _oldestWithPrevious = new OldestAnswers(_sessions, static session => session.OldestWithPrevious);
+    }
 
     /// <summary>How many sessions are open.</summary>
     public int Count => _sessions.Count;
 
-    /// <summary>The approximate memory used by all stored responses.</summary>
+    /// <summary>The size of all stored responses, as eviction counts it. It is equal on all replicas.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>An upper estimate of the heap that all sessions and their responses take.</summary>
-    internal long HeldBytes => Bytes + 256L * Count;
+    internal long HeldBytes =>
+        _heap.All + EntryBytes * _sessions.Capacity + _changed.HeldBytes + _oldest.HeldBytes
+        + _oldestWithPrevious.HeldBytes;
 
-    /// <summary>The memory that this replica has for <see cref="HeldBytes"/>. It is not replicated.</summary>
-    internal long MemoryLimit { get; set; } = long.MaxValue;
+    /// <summary>
+    /// The memory that this replica has for <see cref="HeldBytes"/>. It is not replicated. Above it, the oldest
+    /// responses give way at once, down to <see cref="SessionLimits.MinHeldBytes"/>. The sessions themselves stay.
+    /// </summary>
+    internal long MemoryLimit
+    {
+        get => _memoryLimit;
+        set
+        {
+            _memoryLimit = value;
+            GiveWay();
+        }
+    }
 
     /// <summary>Opens a session whose id is the uid of the entry.</summary>
     public void Open(Uid uid) => Open(uid, 0);
@@ -51,10 +77,10 @@ public sealed class SessionTable
     internal void Open(Uid uid, long owner)
     {
         var session = new Session(uid.Value) { Used = uid.Value, Owner = owner };
-        session.Node = _leastRecentFirst.AddLast(session);
-        _sessions.Add(session.Id, session);
+        Add(session);
         _changed.Changing(session);
         Evict();
+        GiveWay();
     }
 
     /// <summary>The response to an executed request, if it is still stored. Changes nothing.</summary>
@@ -85,7 +111,7 @@ public sealed class SessionTable
             _leastRecentFirst.AddLast(session.Node);
         }
 
-        while (session.Answers.Count > 0 && session.Answers.Lowest.Number < request.LowWater) DropLowest(session);
+        while (session.Count > 0 && session.LowestNumber < request.LowWater) DropLowest(session);
         session.LowWater = Math.Max(session.LowWater, request.LowWater);
         if (request.Number < session.LowWater) return Refusal(request, WriteStatus.Expired);
         return Find(session, request);
@@ -99,19 +125,21 @@ public sealed class SessionTable
     {
         var session = SessionOf(answer.Session)!;
         _changed.Changing(session);
-        var kept = Kept(answer);
-        session.Answers.Add(kept);
-        var size = Size(kept);
-        Bytes += size;
-        session.Bytes += size;
-        while (session.Answers.Count > _limits.AnswersPerSession)
+        Tally(session, -1);
+        session.Add(
+            SizeOfPrevious(answer) > _limits.PreviousBytes
+                ? answer with { Previous = [] }
+                : StoredAnswer.Detached(answer));
+        Tally(session, 1);
+        while (session.Count > _limits.AnswersPerSession)
         {
             // A higher number is stored too, so adding 1 cannot overflow.
-            session.LowWater = Math.Max(session.LowWater, session.Answers.Lowest.Number + 1);
+            session.LowWater = Math.Max(session.LowWater, session.LowestNumber + 1);
             DropLowest(session);
         }
 
         Evict();
+        GiveWay();
     }
 
     /// <summary>R10: which sessions a checkpoint must have.</summary>
@@ -120,19 +148,64 @@ public sealed class SessionTable
     /// <summary>R10: all sessions, the least recently used one first.</summary>
     internal IEnumerable<Session> All => _leastRecentFirst;
 
-    /// <summary>R10: restores a session from a checkpoint, as the most recently used one.</summary>
+    /// <summary>R10: restores a session from a checkpoint, or more of its responses. Sessions may come in any order,
+    /// and <see cref="Restored"/> follows.</summary>
     internal void Restore(SessionRecord record)
     {
-        var session = new Session(record.Id) { Used = record.Used, LowWater = record.LowWater, Owner = record.Owner };
-        foreach (var answer in record.Answers)
+        if (!_sessions.TryGetValue(record.Id, out var session))
         {
-            session.Answers.Add(answer);
-            session.Bytes += Size(answer);
+            session = new Session(record.Id) { Used = record.Used, LowWater = record.LowWater, Owner = record.Owner };
+            Add(session);
         }
 
-        Bytes += session.Bytes;
+        Tally(session, -1);
+        foreach (var answer in record.Answers)
+        {
+            // A part of a state transfer may be repeated.
+            if (session.Find(answer.Number) is null) session.Restore(answer);
+        }
+
+        Tally(session, 1);
+        _oldest.Restoring(session);
+        _oldestWithPrevious.Restoring(session);
+        GiveWay();
+    }
+
+    /// <summary>R10: puts the restored sessions in the order of their last use, on which eviction depends.</summary>
+    internal void Restored()
+    {
+        _leastRecentFirst.Clear();
+        foreach (var session in _sessions.Values.OrderBy(s => s.Used)) _leastRecentFirst.AddLast(session.Node);
+        _oldest.Restored();
+        _oldestWithPrevious.Restored();
+    }
+
+    private void Add(Session session)
+    {
         session.Node = _leastRecentFirst.AddLast(session);
         _sessions.Add(session.Id, session);
+        Tally(session, 1);
+    }
+
+    // A session is subtracted from the totals before it changes, and added afterwards.
+    private void Tally(Session session, int sign)
+    {
+        Bytes += sign * session.Bytes;
+        _heap = _heap.Plus(session.Heap, sign);
+    }
+
+    // Previous versions go first while they are the larger half, because a retry can do without them.
+    private void GiveWay()
+    {
+        while (_heap.Answers > _limits.MinHeldBytes && HeldBytes > _memoryLimit)
+        {
+            var dropsPrevious = 2 * _heap.Previous > _heap.Answers;
+            var session = (dropsPrevious ? _oldestWithPrevious : _oldest).Find();
+            Tally(session, -1);
+            if (dropsPrevious) session.DropOldestPrevious();
+            else session.ForgetOldest();
+            Tally(session, 1);
+        }
     }
 
     private static WriteAnswer Refusal(WriteRequest request, WriteStatus status) =>
@@ -140,17 +213,17 @@ public sealed class SessionTable
 
     private static WriteAnswer? Find(Session session, WriteRequest request)
     {
-        var answer = session.Answers.Find(request.Number);
+        var answer = session.Find(request.Number);
         return answer is { Previous.Length: 0 } && request.ReturnPrevious && request.Operations.Length > 0
             ? answer with { PreviousOmitted = true }
             : answer;
     }
 
-    /// <summary>The approximate memory used by a stored response.</summary>
+    /// <summary>What eviction counts for a stored response.</summary>
     internal static long Size(WriteAnswer answer) =>
         AnswerBytes + SizeOfPrevious(answer) + (answer.Transaction is null ? 0 : TransactionBytes);
 
-    private static long SizeOfPrevious(WriteAnswer answer)
+    internal static long SizeOfPrevious(WriteAnswer answer)
     {
         long size = 0;
         for (var i = 0; i < answer.Previous.Length; i++)
@@ -158,26 +231,11 @@ public sealed class SessionTable
         return size;
     }
 
-    private WriteAnswer Kept(WriteAnswer answer)
-    {
-        // A transaction's reads can be repeated on the key history until that is compacted.
-        if (answer.Transaction is { } transaction)
-            return answer with { Transaction = transaction with { Outcomes = [], IsOmitted = true } };
-        if (answer.Previous.Length == 0) return answer;
-        if (SizeOfPrevious(answer) > _limits.PreviousBytes) return answer with { Previous = [] };
-        // Copy the values, because a slice would keep its whole segment alive.
-        return answer with
-        {
-            Previous = [.. answer.Previous.Select(v => v is null ? null : v with { Value = v.Value.ToArray() })],
-        };
-    }
-
     private void DropLowest(Session session)
     {
-        var size = Size(session.Answers.Lowest);
-        session.Answers.RemoveLowest();
-        Bytes -= size;
-        session.Bytes -= size;
+        Tally(session, -1);
+        session.DropLowest();
+        Tally(session, 1);
     }
 
     private void Evict()
@@ -189,7 +247,7 @@ public sealed class SessionTable
             _changed.Ending(oldest);
             _leastRecentFirst.RemoveFirst();
             _sessions.Remove(oldest.Id);
-            Bytes -= oldest.Bytes;
+            Tally(oldest, -1);
         }
     }
 }

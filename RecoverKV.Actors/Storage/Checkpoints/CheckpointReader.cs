@@ -67,8 +67,7 @@ internal static class CheckpointReader
         }
 
         state.Restore([], head.Totals);
-        foreach (var session in CheckpointRows.Sessions(connection).OrderBy(s => s.Used).ToList())
-            state.Sessions.Restore(session);
+        foreach (var session in CheckpointRows.Sessions(connection)) state.Sessions.Restore(session);
         state.Restore(CheckpointRows.Access(connection));
         state.Restored(head.Base.Applied, head.Totals);
 
@@ -198,16 +197,15 @@ internal static class CheckpointReader
         var (begun, answered) = cursor.Kind == StateKind.Sessions ? (cursor.Number, cursor.Answers) : (0, 0);
         foreach (var session in CheckpointRows.Sessions(connection, begun))
         {
-            var from = session.Id == begun ? answered : 0;
-            if (session.Id == begun && from == session.Answers.Length) continue;
+            var (answers, from) = (session.Answers, session.Id == begun ? answered : 0);
+            if (session.Id == begun && from == answers.Length) continue;
             if (left < 0 && part.Bytes > 0) return false;
             var to = from;
             left -= RecordOverhead;
-            while (to < session.Answers.Length && (left > 0 || to == from))
-                left -= SessionTable.Size(session.Answers[to++]);
-            part.Sessions.Add(session with { Answers = session.Answers[from..to] });
+            while (to < answers.Length && (left > 0 || to == from)) left -= SessionTable.Size(answers[to++]);
+            part.Sessions.Add(session with { Answers = answers[from..to] });
             cursor = new StateCursor(StateKind.Sessions, default, session.Id, to);
-            if (to < session.Answers.Length) return false;
+            if (to < answers.Length) return false;
         }
 
         return true;
@@ -277,7 +275,7 @@ internal static class CheckpointReader
         foreach (var session in CheckpointRows.Sessions(connection))
         {
             sessions++;
-            foreach (var answer in session.Answers) bytes += SessionTable.Size(answer);
+            bytes += session.Bytes;
         }
 
         var access = 0L;

@@ -112,7 +112,7 @@ internal sealed class RescueReading(
 
     private RescuedReplica Read(long last, string? why)
     {
-        var state = new KeyValueState();
+        var state = KeyValueState.Offline();
         var head = LoadStore(ref state);
         if (head is not null) Know(head.Base);
         _member ??= head is null ? null : Identity.MemberOf(head.Replica);
@@ -141,7 +141,7 @@ internal sealed class RescueReading(
         {
             _storeDamage = e.OneLine();
             _damage.Add($"{CheckpointFile.Name} cannot be used: {_storeDamage}");
-            state = new KeyValueState();
+            state = KeyValueState.Offline();
             return null;
         }
     }

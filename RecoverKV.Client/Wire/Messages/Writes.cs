@@ -31,6 +31,10 @@ public sealed class WriteRequest
     /// <summary>What it does instead of operations on keys; null if it has such.</summary>
     public Command? Command { get; init; }
 
+    /// <summary>R9: whether it only drops the stored responses of its session. It is below its own low-water mark, so
+    /// replicas of every release respond with <see cref="WriteStatus.Expired"/>, and store nothing for it.</summary>
+    internal bool IsRelease => Session > 0 && LowWater > Number && Operations.Length == 0 && Command is null;
+
     /// <summary>Whether it has what builds before there were commands and counters do not know.</summary>
     internal bool NeedsNewBuild { get; init; }
 
@@ -79,7 +83,8 @@ public enum WriteStatus
     /// Whether an earlier copy of it was executed is unknown.</summary>
     SessionUnknown = 2,
 
-    /// <summary>The number is below the session's low-water mark: the client said that it needs no answer.</summary>
+    /// <summary>The request is not executed now, and whether an earlier copy was is unknown: its number is below the
+    /// session's low-water mark, or the replica had no memory for its response.</summary>
     Expired = 3,
 
     /// <summary>Not taken: too many requests wait, or what <see cref="WriteAnswer.Text"/> says. Try again after a

@@ -17,7 +17,7 @@ internal sealed class Replay(ClusterArchive archive)
     private Roster? _roster;
     private long _time;
 
-    public KeyValueState State { get; } = new();
+    public KeyValueState State { get; } = KeyValueState.Offline();
 
     public Point Point => new(State.Applied.Value, State.Revision, _time);
 

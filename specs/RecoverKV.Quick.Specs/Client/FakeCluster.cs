@@ -60,6 +60,15 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     internal int MaxValueBytes { get; set; } = 1024 * 1024;
 
+    /// <summary>R9: the size of the stored results.</summary>
+    internal long ResultBytes
+    {
+        get
+        {
+            lock (_gate) return _state.Sessions.Bytes;
+        }
+    }
+
     internal ClusterView View(long id = 0) => new(
         id, Epoch, Sequencer, [.. _nodes.Where(n => Members?.Contains(n.Id) ?? true).Select(n => Address(n, true))],
         1024, MaxValueBytes, Store)

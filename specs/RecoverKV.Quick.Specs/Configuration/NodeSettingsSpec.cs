@@ -68,6 +68,7 @@ public class NodeSettingsSpec
                 Self = self,
                 Nodes = options.Nodes,
                 Agreed = options.Agreed,
+                ResultBytes = 126L * 1024 * 1024,
                 Addresses = options.Addresses,
                 Run = 7,
                 Seed = 8,

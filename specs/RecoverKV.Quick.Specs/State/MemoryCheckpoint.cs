@@ -53,7 +53,7 @@ internal sealed class MemoryCheckpoint
         foreach (var lease in _leases.Values) state.Restore(lease);
         foreach (var r in _keys.Values) state.Restore(r.Key.Span, r.Value.Span, r.Fields, KeySpace.DigestOf(r));
         state.Restore(_history.Values, capture.Totals);
-        foreach (var session in _sessions.Values.OrderBy(s => s.Used)) state.Sessions.Restore(session);
+        foreach (var session in _sessions.Values) state.Sessions.Restore(session);
         state.Restore(_access.Values);
         state.Restored(capture.Uid, capture.Totals);
         return state;

@@ -44,6 +44,7 @@ internal sealed partial class Transcript
             MeanBetweenCheckpoints = checkpoints,
             MajorityReaders = 0,
             HasOlderNodes = false,
+            IsShortOfResults = false,
             UnequalLeases = false,
             UnequalQuotas = false,
             Options = options?.Invoke(defaults) ?? defaults,

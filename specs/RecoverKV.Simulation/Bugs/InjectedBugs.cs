@@ -70,6 +70,14 @@ internal enum InjectedBugs
     [Before("StateMachine", "if (_state.ApplyStep(", "_state.Forgets = BUG && answers is null;")]
     SessionsNotReplicated,
 
+    /// <summary>R9: a request is executed again once the replica has forgotten its response.</summary>
+    [Replace("Session", "_forgotten?.Contains(number) == true", "false")]
+    ForgottenRunsAgain,
+
+    /// <summary>R9: eviction no longer counts the previous versions that a replica has dropped.</summary>
+    [Replace("StoredAnswer", "Padding(SessionTable.SizeOfPrevious(answer))", "[]")]
+    DroppedVersionsNotCounted,
+
     /// <summary>R11: a member whose disk lost its tail is trusted.</summary>
     [After("Campaign", "_lostData.Clear();", "if (BUG) return;")]
     [Replace("ReplicaLog", "View.IsContradictedBy(view, _committedInView)", "false")]

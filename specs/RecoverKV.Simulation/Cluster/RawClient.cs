@@ -55,10 +55,19 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
 
     private void Begin()
     {
-        if (BeginCommand()) return;
+        if (BeginCommand() || BeginRelease()) return;
         if (random.Chance(0.5)) SubmitWrites(random.Chance(0.3) ? cluster.Scenario.Pipeline - _open.Count : 1);
         else if (random.Chance(0.05)) BeginScan();
         else BeginRead();
+    }
+
+    // What a client sends when it is disposed. Copies of its open writes may arrive later.
+    private bool BeginRelease()
+    {
+        if (!cluster.Scenario.IsShortOfResults || _anyNumbers || !random.Chance(0.02)) return false;
+        var own = NextNumber();
+        SendWrites([NewOperation(WriteRequestCodec.Create(_session, own, lowWater: own + 1, []))]);
+        return true;
     }
 
     private void Open()

@@ -163,6 +163,12 @@ internal sealed class SimulatedNode
 
         if (options.RestInterval > TimeSpan.Zero)
             options = options with { Liveness = new SimulatedLiveness(_cluster, this) };
+        if (_cluster.Scenario.IsShortOfResults)
+        {
+            var sessions = options.Sessions with { MinHeldBytes = _traits.OneOf(0, 0, 300) };
+            options = options with { Sessions = sessions, ResultBytes = _traits.OneOf(0, 0, 2500, long.MaxValue) };
+        }
+
         var saved = Disk.Saved;
         Appended = Disk.ImageOf(Disk.Facts.Count);
         var state = ReplicaCore.NewState(options);

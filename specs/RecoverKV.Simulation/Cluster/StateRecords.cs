@@ -48,7 +48,7 @@ internal sealed class StateRecords
         foreach (var record in Keys.Values.OrderBy(r => new Key(r.Key)))
             state.Restore(record.Key.Span, record.Value.Span, record.Fields, KeySpace.DigestOf(record));
         state.Restore(History.Values, totals);
-        foreach (var session in Sessions.Values.OrderBy(s => s.Used)) state.Sessions.Restore(session);
+        foreach (var session in Sessions.Values) state.Sessions.Restore(session);
         state.Restore(Access.Values);
     }
 }

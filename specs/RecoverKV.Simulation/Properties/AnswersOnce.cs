@@ -29,7 +29,9 @@ internal sealed class AnswersOnce(SimulatedCluster cluster, AnsweredUids answere
                     $"{node.Id} does not know session {request.Session}, which was opened and not evicted");
                 break;
             case WriteStatus.Expired:
-                Hold(Cluster.Committed.HasExpired(request.Session, request.Number),
+                Hold(Cluster.Committed.HasExpired(request.Session, request.Number)
+                        || (Cluster.Scenario.IsShortOfResults
+                            && Cluster.Committed.ResultOf(request.Session, request.Number) is not null),
                     $"{node.Id} lets s{request.Session}#{request.Number} expire, which the log does not");
                 break;
             case WriteStatus.Invalid:
@@ -74,7 +76,8 @@ internal sealed class AnswersOnce(SimulatedCluster cluster, AnsweredUids answere
 
         var result = Cluster.Committed.ResultOf(request.Session, request.Number);
         if (result is null) throw Broken($"{Told()}, but the log does not execute it");
-        Hold(!answer.PreviousOmitted || request.ReturnPrevious && !result.IsPreviousKept,
+        var mayBeDropped = Cluster.Scenario.IsShortOfResults && result.Plain.Previous.Any(p => p is not null);
+        Hold(!answer.PreviousOmitted || request.ReturnPrevious && (!result.IsPreviousKept || mayBeDropped),
             $"{Told()} without the versions before it, which are kept");
         var plain = result.Plain;
         Hold((answer.Uid, answer.Status, answer.Revision) == (result.Uid, plain.Status, plain.Revision),

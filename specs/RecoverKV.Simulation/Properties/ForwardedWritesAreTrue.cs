@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation.Properties;
@@ -38,7 +39,9 @@ internal sealed class ForwardedWritesAreTrue(SimulatedCluster cluster, AnsweredU
                 throw new ViolationException(
                     "A request takes effect at most once", $"a forwarded write is {string.Join(" and ", uids)}");
             if (uids is not [var uid]) continue;
-            Hold(write.End is not ({ Answer: null, MayBeApplied: false } or { Answer.Uid: 0 }),
+            // R9: a front reports the outcome of a write with a forgotten response as unknown.
+            var isForgotten = Cluster.Scenario.IsShortOfResults && write.End?.Answer?.Status == WriteStatus.Expired;
+            Hold(isForgotten || write.End is not ({ Answer: null, MayBeApplied: false } or { Answer.Uid: 0 }),
                 $"uid {uid} is reported as not applied: {write.End}");
             if (Cluster.Committed.At(uid).Request.Principal is { } logged && logged != write.Principal)
                 throw new ViolationException(
