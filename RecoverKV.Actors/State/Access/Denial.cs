@@ -8,9 +8,11 @@ namespace RecoverKV.Actors.State;
 /// <param name="Text">The reason as one line of text. It names only keys that the request contains.</param>
 internal sealed record Denial(AccessError Error, string Text)
 {
-    /// <summary>The response to a write that is refused without being executed.</summary>
-    public WriteAnswer To(WriteRequest request) =>
-        new(request.Session, request.Number, WriteStatus.Invalid, 0, [], Text) { Error = Error };
+    /// <summary>The response to a write that is refused without being executed. R9: a release is no request of
+    /// the user, so its refusal has no error for the audit log.</summary>
+    public WriteAnswer To(WriteRequest request) => request.IsRelease
+        ? new(request.Session, request.Number, WriteStatus.SessionUnknown, 0, [])
+        : new(request.Session, request.Number, WriteStatus.Invalid, 0, [], Text) { Error = Error };
 
     public ReadAnswer To(Read read) => new(read.Id, ReadStatus.Invalid, [], 0, Text) { Error = Error };
 
