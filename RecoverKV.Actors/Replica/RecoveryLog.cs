@@ -47,14 +47,16 @@ internal sealed class RecoveryLog(ReplicaCore core, Action<LoggedEvent> log, Rec
     /// <summary>Logs what has happened since the last call.</summary>
     public void Tick(TimeSpan now)
     {
-        var isBack = core.Serves(now) && (core.Mode(now) == NodeMode.Alive || core.IsObserver);
+        // A member that is still catching up may serve too. One that is slow stays outside the in-sync set.
+        var isOutside = core.IsObserver || core.Exclusion != Exclusion.None;
+        var isBack = core.Serves(now) && (isOutside ? core.Gap == 0 : core.Mode(now) == NodeMode.Alive);
         while (core.TakeFilledGap(evenIfOpen: isBack) is { } gap) Filled(now, gap, "entries from");
         if (!_isRecovering || !isBack) return;
-        var role = core.IsSequencer ? "the sequencer"
-            : $"{(core.IsObserver ? "an observer" : "a follower")} of {core.View.Sequencer}";
-        Log(
-            LogEvents.ReplicaInSync, $"{_self} is in sync at uid {core.Contiguous}, and serves as {role}",
-            _announcesEnd, ("uid", core.Contiguous.Value));
+        var role = core.IsSequencer ? "the sequencer" : $"a follower of {core.View.Sequencer}";
+        var message = isOutside
+            ? $"{_self} has caught up at uid {core.Contiguous}, and serves outside the in-sync set"
+            : $"{_self} is in sync at uid {core.Contiguous}, and serves as {role}";
+        Log(LogEvents.ReplicaInSync, message, _announcesEnd, ("uid", core.Contiguous.Value));
         (_isRecovering, _announcesEnd) = (false, false);
         summary?.End();
     }

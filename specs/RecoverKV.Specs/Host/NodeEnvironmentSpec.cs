@@ -19,7 +19,7 @@ public sealed class NodeEnvironmentSpec : IDisposable
         Directory.CreateDirectory(Path.Combine(_directory, "~", "kv"));
         await using var program = await StartAsync(command);
         await StartedProgram.SignalAsync("HUP", program.Id);
-        Assert.Equal((0, ""), (await program.ExitCodeAsync(), await program.ErrorAsync()));
+        Assert.Equal((0, ""), (await program.ExitCodeAsync(), StartLines.Without(await program.ErrorAsync())));
         Assert.NotEmpty(Directory.GetFileSystemEntries(Path.Combine(_directory, "home", "kv")));
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(_directory, "~", "kv")));
     }

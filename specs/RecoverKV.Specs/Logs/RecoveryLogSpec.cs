@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Client;
+using RecoverKV.Specs.Protocol;
 using RecoverKV.Specs.Spaces;
 
 namespace RecoverKV.Specs.Logs;
@@ -78,6 +81,21 @@ public sealed class RecoveryLogSpec
             @"^node3 has 4 key spaces in sync \(a, b, c, \.\.\.\): it loaded 0 checkpoints, replayed \d+ events from "
             + @"SQLite, and filled 4 gaps of 2\d uids from node[12]",
             Assert.Single(lines, line => line.Name == "SpacesRecovered").Text);
+    }
+
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "n3 has caught up at uid 5, and serves outside the in-sync set")]
+    public void A_member_outside_the_in_sync_set_has_recovered_only_if_it_is_to_stay_there(bool isSlow, string expected)
+    {
+        var kit = CoreKit.Start(3, 3, Given.Journal(Given.View1(1, 2), Given.Batch(1, 1, 5)));
+        var lines = new List<string>();
+        var log = new RecoveryLog(kit.Core, entry => lines.Add(entry.Message), summary: null);
+
+        kit.Receive(1, Given.Beat(1, kit.Now, 5) with { Exclusion = isSlow ? Exclusion.Slow : Exclusion.None });
+        log.Tick(kit.Now);
+
+        Assert.Equal(expected, string.Concat(lines));
     }
 
     private static async Task<long> PutAsync(RecoverKvClient client, int count, int bytes = 1)

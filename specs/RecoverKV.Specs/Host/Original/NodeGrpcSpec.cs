@@ -30,7 +30,7 @@ public sealed class NodeGrpcSpec : IDisposable
                 Answer.Error(-1, StatusCode.FailedPrecondition), await client.StopAsync("some-server:50051", 0));
         }
 
-        Assert.Equal("", await EndAsync(node));
+        Assert.Equal("", StartLines.Without(await EndAsync(node)));
         Assert.Equal(0, node.ExitCode);
     }
 
