@@ -221,8 +221,12 @@ internal sealed class Checkpointer(
         for (; _inFlight < wanted && current.State.Next(PartRecords, PartBytes) is { } part; _inFlight++)
             writer.Tell(new CheckpointWriter.Write(part, IsThrottled: !catchesUp));
         if (_inFlight > 0) return;
-        // The file was found damaged in the meantime, so the checkpoint must start again in a new file.
-        if (_isDamaged && !core.IsPaused) Begin();
+        // The checkpoint starts again if its file was found damaged in the meantime, or a large delete has overrun it.
+        if ((_isDamaged || current.State.IsOverrun) && !core.IsPaused)
+        {
+            _isDamaged |= _isAnew;
+            Begin(shrinks: current.State.IsOverrun);
+        }
         else if (_isDamaged || !core.Checkpoints.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
         else
         {

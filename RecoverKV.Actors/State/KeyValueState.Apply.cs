@@ -11,8 +11,9 @@ namespace RecoverKV.Actors.State;
 // 40, where history still shows a. The second step deletes b and completes the request: both keys vanish at once.
 public sealed partial class KeyValueState
 {
-    // Each step frees this many compacted changes, plus twice the number that it adds.
-    private const int SweptChanges = 16;
+    // Each step frees this many compacted changes, twice the number that it adds, and more bytes than it adds. A replay
+    // therefore needs no more memory than the first run, in which ticks freed them.
+    private const int SweptChanges = 16, MinChangeBytes = 16;
 
     private PausedCommand? _paused;
     private long _bytesBefore;
@@ -49,10 +50,11 @@ public sealed partial class KeyValueState
     internal WriteAnswer? ApplyStep(Uid uid, WriteRequest request, long maxBytes, ref long budget)
     {
         if (uid != Applied.Next) throw new InvariantViolationException($"uid {uid} cannot be applied after {Applied}");
-        var changes = _keys.History.Last;
+        var (changes, bytes) = (_keys.History.Last, Bytes + History.Bytes);
         var answer = _paused is not null ? Continue(_paused, uid, request, ref budget)
             : Begin(uid, request, maxBytes, ref budget);
-        _keys.Sweep(SweptChanges + 2 * (int)(_keys.History.Last - changes));
+        var added = 2 * (_keys.History.Last - changes) + Math.Max(0, Bytes + History.Bytes - bytes) / MinChangeBytes;
+        _keys.Sweep(int.CreateSaturating(SweptChanges + added));
         if (answer is null) return null;
         _expected.Remove(uid, request);
         Applied = uid;

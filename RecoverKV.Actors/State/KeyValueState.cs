@@ -145,7 +145,11 @@ public sealed partial class KeyValueState
     public Uid WaitsFor(Read read) => Uid.Max(_expected.LastOf(read, Applied), ExpectedAccessChange);
 
     /// <summary>R13: frees some memory of compacted key history. Changes nothing that can be read.</summary>
-    internal void Sweep() => _keys.Sweep(SweptPerTick);
+    internal void Sweep()
+    {
+        _keys.Sweep(SweptPerTick);
+        _keys.Keys.Tidy();
+    }
 
     /// <summary>R9: the response to an executed request, if it is still stored. Changes nothing.</summary>
     /// <param name="request">The request.</param>

@@ -6,7 +6,7 @@ namespace RecoverKV.Client;
 /// <param name="KeepSeconds">For how long history is kept; 0 for no limit.</param>
 internal readonly record struct DeleteRoom(long SmallBytes, long FreeBytes, long KeepSeconds)
 {
-    // A delete moves the values to the history. Only the keys are stored once more, as tombstones.
+    // A delete moves the values to the history. A node of 0.6.0 also stores the keys once more, as tombstones.
     private const int RecordOverhead = 60, TombstoneOverhead = 40;
 
     /// <summary>Whether a delete of so many keys, with these total sizes, would stay revertible.</summary>

@@ -28,7 +28,8 @@ internal sealed class Checkpoints(
 
     /// <summary>Whether a checkpoint may take effect once it is written. Its promise and view must be in the journal
     /// first; otherwise a journal without them would look as if it had lost its tail (R11).</summary>
-    public bool MayFinish(Checkpoint checkpoint) => journal.Durable >= checkpoint.Base.Fact;
+    public bool MayFinish(Checkpoint checkpoint) =>
+        journal.Durable >= checkpoint.Base.Fact && !checkpoint.State.IsOverrun;
 
     /// <summary>The checkpoint is on disk.</summary>
     public void Saved(Checkpoint checkpoint)

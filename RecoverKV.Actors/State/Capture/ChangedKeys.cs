@@ -20,6 +20,19 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     private const int CopiesShare = 8;
     private const long CopiesBytes = 8 * 1024 * 1024;
 
+    // The deleted keys may use 1/DeletedShare of the keys' memory, or DeletedBytes if that is more. Beyond that, a full
+    // capture costs a bounded multiple of the deletions.
+    private const int DeletedShare = 32, BytesOfDeleted = 40;
+    private const long DeletedBytes = 256 * 1024;
+
+    // The most deleted keys that wait in one part, and the size of each there.
+    private const int MaxEmitted = 32 * 1024, BytesOfEmitted = 2 * 72;
+
+    // Emitted records below this size are copied into arrays of this size.
+    private const int ChunkBytes = 64 * 1024;
+
+    private Memory<byte> _chunk;
+    private long _deletedBytes, _partBytes;
     private CopyOnWriteRecords _copies = new();
     private SlotSet _changed = new();
     private SlotSet _captured = new();
@@ -29,6 +42,14 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
 
     /// <summary>Whether the next capture must contain all keys, because the set of changes is unknown.</summary>
     public bool IsAll { get; private set; }
+
+    /// <summary>Whether a large delete has outrun the writing of the current capture. That capture has ended early and
+    /// must not be used, and the next one is a full one.</summary>
+    public bool IsOverrun { get; private set; }
+
+    /// <summary>The memory that it has.</summary>
+    public long HeldBytes => _deletedBytes + _copies.HeldBytes + _changed.Bytes + _captured.Bytes
+        + (_part is null ? 0 : _partBytes + _part.Keys.Count * (long)BytesOfEmitted);
 
     /// <summary>Called before the key in the slot is overwritten.</summary>
     public void Putting(int slot)
@@ -46,15 +67,24 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
         _changed.Add(slot);
     }
 
-    /// <summary>The key at the slot is about to be deleted.</summary>
-    public void Deleting(int slot)
+    /// <summary>The key at the slot is about to be deleted, by a change that is in the history.</summary>
+    public void Deleting(int slot, History history, long change)
     {
-        if (IsDue(slot)) Emit(slot);
+        if (IsDue(slot) && _part!.Keys.Count >= MaxEmitted)
+        {
+            Abandon();
+            IsOverrun = true;
+        }
+
+        // The history has a copy already.
+        if (IsDue(slot)) Emit(slot, history[change].Before);
         _changed.Remove(slot);
         if (IsAll) return;
         _deleted.Add(keys.Key(slot).ToArray());
+        _deletedBytes += _deleted[^1].Length + BytesOfDeleted;
         // This does not affect the capture in progress.
-        if (_deleted.Count > maxDeleted) (IsAll, _deleted) = (true, []);
+        if (_deleted.Count > maxDeleted || _deletedBytes > Math.Max(DeletedBytes, keys.Bytes / DeletedShare))
+            (IsAll, _deleted, _deletedBytes) = (true, [], 0);
     }
 
     /// <summary>Begins a capture. An unfinished one must first be discarded with <see cref="Abandon"/>.</summary>
@@ -63,9 +93,9 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
         (_changed, _captured) = (_captured, _changed);
         _changed.Fill(false);
         if (IsAll) _captured.Fill(true);
-        _part = new StatePart { Deleted = _deleted };
-        _deleted = [];
-        IsAll = false;
+        (_part, _partBytes) = (new StatePart { Deleted = _deleted }, _deletedBytes);
+        (_deleted, _deletedBytes) = ([], 0);
+        (IsAll, IsOverrun) = (false, false);
         _next = default;
     }
 
@@ -81,7 +111,7 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
             if (looked++ == StepSlots || taken >= records || bytes <= 0 || looked > FarSlots && taken >= FarKeys)
             {
                 _next = keys.Key(slot).ToArray();
-                _part = new StatePart();
+                (_part, _partBytes) = (new StatePart(), 0);
                 return part;
             }
 
@@ -90,7 +120,7 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
             taken++;
         }
 
-        (_part, _copies) = (null, new());
+        (_part, _copies, _chunk) = (null, new(), default);
         return part;
     }
 
@@ -98,19 +128,35 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     public void Abandon()
     {
         IsAll = true;
-        (_part, _copies) = (null, new());
-        _deleted = [];
+        (_part, _copies, _chunk) = (null, new(), default);
+        (_deleted, _deletedBytes) = ([], 0);
         _captured.Fill(false);
     }
 
     private bool IsDue(int slot) => _part is not null && _captured.Contains(slot);
 
     // Returns the size of the key and value in bytes.
-    private int Emit(int slot)
+    private int Emit(int slot, KeyRecord? deleted = null)
     {
-        var record = _copies.Has(slot) ? _copies.Take(slot) : keys.Record(slot);
+        var record = _copies.Has(slot) ? Detach(_copies.Take(slot)) : deleted ?? Detach(keys.Record(slot));
         _captured.Remove(slot);
         _part!.Keys.Add(record);
         return record.Key.Length + record.Value.Length;
+    }
+
+    // The keys of a part are scattered over the segments. Their slices would keep all those segments in memory, also
+    // after the table has freed them.
+    private KeyRecord Detach(in KeyRecord record)
+    {
+        var (key, length) = (record.Key.Length, record.Key.Length + record.Value.Length);
+        _partBytes += length;
+        if (length >= ChunkBytes) return record;
+        if (_chunk.Length < length)
+            _chunk = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(keys.Bytes, length, ChunkBytes));
+        var copy = _chunk[..length];
+        _chunk = _chunk[length..];
+        record.Key.CopyTo(copy);
+        record.Value.CopyTo(copy[key..]);
+        return new KeyRecord(copy[..key], copy[key..], record.Fields);
     }
 }

@@ -16,6 +16,9 @@ internal sealed class CopyOnWriteRecords
     /// <summary>The memory used by the copies.</summary>
     public long Bytes => _records.LiveBytes;
 
+    /// <summary>The same with the copies that were taken, and the index.</summary>
+    public long HeldBytes => _records.HeldBytes + _slots.Bytes + (long)_pages.Count * PageSize * sizeof(long);
+
     public bool Has(int slot) => _slots.Contains(slot);
 
     /// <summary>Copies the record of a slot.</summary>

@@ -34,11 +34,15 @@ internal sealed class StateCapture
     /// <summary>Whether this is a full capture, which replaces all earlier ones.</summary>
     public bool IsAll { get; }
 
+    /// <inheritdoc cref="ChangedKeys.IsOverrun"/>
+    public bool IsOverrun => _keys.IsOverrun;
+
     /// <summary>The next part; null at the end.</summary>
     /// <param name="records">The approximate limit on the number of keys.</param>
     /// <param name="bytes">The approximate limit on the bytes of keys and values, or of key history.</param>
     public StatePart? Next(int records, long bytes)
     {
+        if (IsOverrun) return null;
         // Key history comes last because it is immutable, whereas pending keys may be overwritten.
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
             ?? NextAccess() ?? NextHistory(bytes);

@@ -38,6 +38,7 @@ internal sealed class History
     private const int PageBits = 10;
     private const int PageSize = 1 << PageBits;
     private const int SegmentSize = 256 * 1024;
+    private const long SegmentOverhead = 96;
     private readonly List<Entry[]> _pages = [];
     private readonly List<Segment> _segments = [];
     private long _firstPage;
@@ -76,6 +77,11 @@ internal sealed class History
     /// <summary>The approximate memory used, including compacted changes that are not yet freed.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>An upper bound of the memory that it really has, with its stamps and the unused ends of its
+    /// segments.</summary>
+    public long HeldBytes => (Bytes - EntryBytes * (Last + 1 - _from)) / 16 * 17 + 2 * (_small?.Bytes.Length ?? 0)
+        + (long)_pages.Count * PageSize * Unsafe.SizeOf<Entry>() + _segments.Count * SegmentOverhead + Stamps.HeldBytes;
+
     /// <summary>The time, author and cause of each revision.</summary>
     public RevisionStamps Stamps { get; } = new();
 
@@ -92,6 +98,16 @@ internal sealed class History
     {
         var bytes = BytesAt(At(number)).Span;
         return Varint.Next(ref bytes);
+    }
+
+    /// <summary>The key of a change, without decoding the rest.</summary>
+    public ReadOnlyMemory<byte> KeyOf(long number)
+    {
+        var bytes = BytesAt(At(number));
+        var rest = bytes.Span;
+        Varint.Next(ref rest);
+        var length = (int)Varint.Next(ref rest);
+        return bytes.Slice(bytes.Length - rest.Length, length);
     }
 
     // The bytes from the start of a change to the end of its segment.
@@ -226,7 +242,7 @@ internal sealed class History
     {
         for (; limit > 0 && _from < First; limit--, _from++)
         {
-            onFreed?.Invoke(_from, this[_from].Key);
+            onFreed?.Invoke(_from, new Key(KeyOf(_from)));
             Bytes -= EntryBytes;
         }
 

@@ -17,6 +17,9 @@ internal sealed class RevisionStamps
     /// <summary>The approximate memory used.</summary>
     public long Bytes => (long)_runs.Count * StampRun.Bytes;
 
+    /// <summary>The same with the unused part of the list.</summary>
+    public long HeldBytes => (long)_runs.Capacity * StampRun.Bytes;
+
     /// <summary>The runs with <see cref="StampRun.Deleted"/> that can still be reverted, oldest first.</summary>
     public IReadOnlyList<StampRun> Deletes => _deletes;
 

@@ -16,6 +16,9 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
 {
     private const int LeafSize = 512;
     private const int SmallestLeaf = 8;
+
+    // A full array of slots, and the objects of a leaf.
+    private const int LeafBytes = LeafSize * sizeof(int) + 112;
     private readonly List<Leaf> _leaves = [new Leaf([])];
 
     // The position of the last insert. It is only a hint and may be stale.
@@ -56,6 +59,9 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
     }
 
     internal int LeafCount => _leaves.Count;
+
+    /// <summary>An upper bound of its memory.</summary>
+    public long Bytes { get; private set; } = LeafBytes;
 
     /// <summary>Adds a slot, whose key no other slot has.</summary>
     public void Add(int slot, ReadOnlySpan<byte> key)
@@ -180,6 +186,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         next.Insert(0, leaf.Slots.AsSpan(at, leaf.Count - at));
         leaf.Remove(at, leaf.Count - at);
         _leaves.Insert(number + 1, next);
+        Bytes += LeafBytes + next.From.Length;
     }
 
     /// <summary>
@@ -195,5 +202,6 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         var next = _leaves[number + 1];
         _leaves[number].Insert(_leaves[number].Count, next.Slots.AsSpan(0, next.Count));
         _leaves.RemoveAt(number + 1);
+        Bytes -= LeafBytes + next.From.Length;
     }
 }

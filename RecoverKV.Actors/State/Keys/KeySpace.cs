@@ -13,10 +13,7 @@ internal sealed class KeySpace
     /// <summary>Reads at this point see everything.</summary>
     public const long Newest = long.MaxValue;
 
-    private readonly KeyTable _keys = new();
-
-    // Tombstones: deleted keys that are still in the history. Each has the number of its last change and no value.
-    private readonly KeyTable _deleted = new();
+    private readonly KeyTable _keys;
     private readonly LeaseTable _leases;
 
     // The slots of restored keys that have yet to be attached to their leases.
@@ -24,8 +21,11 @@ internal sealed class KeySpace
 
     /// <param name="leases">The leases that keys can be attached to.</param>
     /// <param name="maxRemoved">R10: above this many deletions since a capture, the next capture is a full one.</param>
-    public KeySpace(LeaseTable leases, int maxRemoved) =>
+    public KeySpace(LeaseTable leases, int maxRemoved)
+    {
+        _keys = new KeyTable(History);
         (_leases, Changed) = (leases, new ChangedKeys(_keys, maxRemoved));
+    }
 
     /// <summary>The current keys.</summary>
     public KeyTable Keys => _keys;
@@ -83,46 +83,44 @@ internal sealed class KeySpace
     public void Delete(int slot, long revision)
     {
         Deletes++;
-        Changed.Deleting(slot);
         var before = _keys.Record(slot);
         Digest -= DigestOf(before);
         _leases.Release(slot, before.Fields.Lease);
         var change = History.Add(revision, before.Key.Span, _keys.Change(slot), before);
-        var key = new Key(before.Key);
-        _deleted.Change(_deleted.Add(key, default, default)) = change;
-        _keys.Remove(slot);
+        Changed.Deleting(slot, History, change);
+        _keys.Delete(slot, change);
     }
 
     private long TakeTombstone(Key key)
     {
-        if (_deleted.Count == 0 || _deleted.Find(key) is not (>= 0 and var slot)) return 0;
-        var change = _deleted.Change(slot);
-        _deleted.Remove(slot);
+        if (_keys.FindTombstone(key) is not (>= 0 and var slot)) return 0;
+        var change = _keys.Change(slot);
+        _keys.RemoveTombstone(slot);
         return change;
     }
 
     /// <summary>Frees compacted history and its tombstones, in small steps.</summary>
-    public void Sweep(int limit) => History.Sweep(limit, _deleted.Count == 0 ? null : DropTombstone);
+    public void Sweep(int limit) => History.Sweep(limit, _keys.TombstoneCount == 0 ? null : DropTombstone);
 
     private void DropTombstone(long change, Key key)
     {
-        if (_deleted.Find(key) is >= 0 and var slot && _deleted.Change(slot) == change) _deleted.Remove(slot);
+        if (_keys.FindTombstone(key) is >= 0 and var slot && _keys.Change(slot) == change) _keys.RemoveTombstone(slot);
     }
 
     /// <summary>The approximate memory used by the history, its stamps and the tombstones.</summary>
-    public long HistoryBytes => History.Bytes + History.Stamps.Bytes + _deleted.Bytes;
+    public long HistoryBytes => History.Bytes + History.Stamps.Bytes + _keys.TombstoneBytes;
 
     /// <summary>A key at a point; null if it was absent.</summary>
     public KeyRecord? Find(Key key, long point = Newest)
     {
-        if (_keys.Find(key) is >= 0 and var slot) return At(_keys, slot, point);
-        return point < History.Last && _deleted.Find(key) is >= 0 and var deleted ? At(_deleted, deleted, point) : null;
+        if (_keys.Find(key) is >= 0 and var slot) return At(slot, point);
+        return point < History.Last && _keys.FindTombstone(key) is >= 0 and var deleted ? At(deleted, point) : null;
     }
 
-    private KeyRecord? At(KeyTable table, int slot, long point)
+    private KeyRecord? At(int slot, long point)
     {
-        var change = point >= History.Last ? 0 : History.FirstAfter(table.Change(slot), point);
-        return change != 0 ? History[change].Before : table == _keys ? _keys.Record(slot) : null;
+        var change = point >= History.Last ? 0 : History.FirstAfter(_keys.Change(slot), point);
+        return change != 0 ? History[change].Before : _keys.IsTombstone(slot) ? null : _keys.Record(slot);
     }
 
     /// <summary>The key's record after one of its changes; null if the change deleted it.</summary>
@@ -149,25 +147,26 @@ internal sealed class KeySpace
             yield break;
         }
 
-        foreach (var (table, slot) in WithTombstones(range, reverse))
-            yield return (table.Key(slot), At(table, slot, point));
+        foreach (var (key, slot) in WithTombstones(range, reverse)) yield return (key, At(slot, point));
     }
 
     /// <summary>The keys and tombstones of a range in ascending order, each with the number of its last change, which
     /// may be compacted. Nothing may change during the enumeration.</summary>
     public IEnumerable<(Key Key, long Change)> LastChanges(KeyRange range) =>
-        WithTombstones(range, reverse: false).Select(at => (new Key(at.Table.Key(at.Slot)), at.Table.Change(at.Slot)));
+        WithTombstones(range, reverse: false).Select(at => (new Key(at.Key), _keys.Change(at.Slot)));
 
-    private IEnumerable<(KeyTable Table, int Slot)> WithTombstones(KeyRange range, bool reverse)
+    private IEnumerable<(ReadOnlyMemory<byte> Key, int Slot)> WithTombstones(KeyRange range, bool reverse)
     {
         using var keys = _keys.Within(range, reverse).GetEnumerator();
-        using var deleted = _deleted.Within(range, reverse).GetEnumerator();
+        using var deleted = _keys.TombstonesWithin(range, reverse).GetEnumerator();
         var (hasKey, hasDeleted) = (keys.MoveNext(), deleted.MoveNext());
         while (hasKey || hasDeleted)
         {
             var isKey = !hasDeleted
-                || hasKey && IsFirst(_keys.Key(keys.Current), _deleted.Key(deleted.Current), reverse);
-            yield return isKey ? (_keys, keys.Current) : (_deleted, deleted.Current);
+                || hasKey && IsFirst(_keys.Key(keys.Current), _keys.TombstoneKey(deleted.Current), reverse);
+            yield return isKey
+                ? (_keys.Key(keys.Current), keys.Current)
+                : (_keys.TombstoneKey(deleted.Current), deleted.Current);
             if (isKey) hasKey = keys.MoveNext();
             else hasDeleted = deleted.MoveNext();
         }
@@ -179,7 +178,7 @@ internal sealed class KeySpace
     /// <summary>
     /// The number of keys and tombstones that a historical read of the range visits. It may differ between replicas.
     /// </summary>
-    public long PassedWithin(KeyRange range) => _keys.CountWithin(range) + _deleted.CountWithin(range);
+    public long PassedWithin(KeyRange range) => _keys.CountWithin(range) + _keys.CountTombstonesWithin(range);
 
     /// <summary>How many keys a range has at a point.</summary>
     public long Count(KeyRange range, long point) => point >= History.Last
@@ -224,8 +223,8 @@ internal sealed class KeySpace
 
     private ref long LastChangeOfDeleted(Key key)
     {
-        var deleted = _deleted.Find(key);
-        return ref _deleted.Change(deleted >= 0 ? deleted : _deleted.Add(key, default, default));
+        var deleted = _keys.FindTombstone(key);
+        return ref _keys.Change(deleted >= 0 ? deleted : _keys.AddTombstone(key));
     }
 
     /// <summary>What a key adds to the digest.</summary>

@@ -7,12 +7,18 @@ namespace RecoverKV.Actors.State;
 /// lookups and by key order for ranges. The table grows in small steps, so no write waits for all keys to be copied.
 /// Not thread-safe.
 /// </summary>
+/// <remarks>A deleted key keeps its slot and its hash as a <i>tombstone</i>, which has no record: its key is read from
+/// its last change. Deleting a key therefore moves its bytes to the key history, and takes hardly any more memory. Only
+/// the members that name tombstones see them.</remarks>
 internal sealed class KeyTable
 {
-    private readonly Paged<Entry> _slots = new();
+    private static readonly RecordAddress NoRecord = new(-1, 0);
+
     private readonly RecordMemory _records;
+    private readonly KeyOrder _order, _tombstones;
+    private readonly History? _history;
+    private readonly Paged<Entry> _slots = new();
     private readonly SlotsByHash _byHash = new();
-    private readonly KeyOrder _order;
 
     // The head of the list of free slots, plus 1; 0 if the list is empty.
     private int _free;
@@ -26,10 +32,15 @@ internal sealed class KeyTable
         /// Between <see cref="Append"/> and <see cref="Index"/>, it is the key's hash.
         /// </summary>
         public long Change;
+
+        public readonly bool IsTombstone => Record.Segment < 0;
     }
 
-    public KeyTable()
+    /// <param name="history">Has the keys of the tombstones; null if there will be none.</param>
+    public KeyTable(History? history = null)
     {
+        _history = history;
+        _tombstones = new KeyOrder(slot => TombstoneKey(slot).Span);
         _records = new RecordMemory((slot, record) => _slots[slot].Record = record);
         _order = new KeyOrder(slot => _records.KeyBytes(_slots[slot].Record));
     }
@@ -38,6 +49,19 @@ internal sealed class KeyTable
 
     /// <summary>The approximate memory used by the records, their entries and both indexes.</summary>
     public long Bytes => _records.LiveBytes + BytesOfKey * (long)Count;
+
+    public int TombstoneCount { get; private set; }
+
+    /// <summary>The part of the entries and indexes that the tombstones use.</summary>
+    public long TombstoneBytes => BytesOfKey * (long)TombstoneCount;
+
+    /// <summary>The memory that it really has, with removed records, tombstones and free slots.</summary>
+    public long HeldBytes => _records.HeldBytes + IndexBytes;
+
+    /// <summary>The memory in which its keys can be overwritten and deleted.</summary>
+    public long NeededBytes => _records.NeededBytes + IndexBytes + BytesToDelete * (long)Count;
+
+    private long IndexBytes => _slots.Bytes + _byHash.Bytes + _order.Bytes + _tombstones.Bytes;
 
     /// <inheritdoc cref="RecordMemory.Quota"/>
     public long Quota
@@ -61,6 +85,10 @@ internal sealed class KeyTable
     // The entry, a share of a hash bucket, and a position in a half-full leaf of the ordered index.
     private const int BytesOfKey = 16 + 20 + 2 * sizeof(int);
 
+    // A change has 23 bytes where a record has its header. A tombstone is in an ordered index, and the end of a lease
+    // sorts its slots.
+    private const int BytesToDelete = 23 - RecordMemory.Header + 6 + sizeof(int);
+
     /// <summary>The slot of a key; -1 if it is absent.</summary>
     public int Find(Key key) => Find(key.Bytes.Span, key.GetHashCode());
 
@@ -69,9 +97,24 @@ internal sealed class KeyTable
     {
         var search = _byHash.Find(hash);
         while (search.Next() is >= 0 and var slot)
-            if (_records.KeyBytes(_slots[slot].Record).SequenceEqual(key)) return slot;
+            if (_slots[slot] is { IsTombstone: false } entry && _records.KeyBytes(entry.Record).SequenceEqual(key))
+                return slot;
         return -1;
     }
+
+    /// <summary>The slot of a key's tombstone; -1 if it has none.</summary>
+    public int FindTombstone(Key key)
+    {
+        if (TombstoneCount == 0) return -1;
+        var search = _byHash.Find(key.GetHashCode());
+        while (search.Next() is >= 0 and var slot)
+            if (IsTombstone(slot) && TombstoneKey(slot).Span.SequenceEqual(key.Bytes.Span)) return slot;
+        return -1;
+    }
+
+    public bool IsTombstone(int slot) => _slots[slot].IsTombstone;
+
+    public ReadOnlyMemory<byte> TombstoneKey(int slot) => _history!.KeyOf(_slots[slot].Change);
 
     /// <summary>
     /// Prefetches the data of many keys before they are looked up, so that their cache misses overlap. Changes nothing.
@@ -89,6 +132,7 @@ internal sealed class KeyTable
         foreach (var slot in slots[..found])
         {
             ref var entry = ref _slots[slot];
+            if (entry.IsTombstone) continue;
             _records.Prefetch(entry.Record, keysOnly ? Cache.Line / 2 : 5 * Cache.Line / 2);
             history?.Prefetch(entry.Change);
         }
@@ -110,18 +154,29 @@ internal sealed class KeyTable
     /// <summary>
     /// The slots of a range in ascending or descending key order. The table must not change during the enumeration.
     /// </summary>
-    public IEnumerable<int> Within(KeyRange range, bool reverse)
+    public IEnumerable<int> Within(KeyRange range, bool reverse) => Within(_order, range, reverse);
+
+    /// <summary>The same for the tombstones.</summary>
+    public IEnumerable<int> TombstonesWithin(KeyRange range, bool reverse) => Within(_tombstones, range, reverse);
+
+    private IEnumerable<int> Within(KeyOrder order, KeyRange range, bool reverse)
     {
-        foreach (var slot in reverse ? _order.Descending(range.To) : _order.Ascending(range.From))
+        foreach (var slot in reverse ? order.Descending(range.To) : order.Ascending(range.From))
         {
-            if (!(reverse ? range.IsAtOrAboveFrom(Key(slot).Span) : range.IsBelowTo(Key(slot).Span))) yield break;
+            var key = order == _order ? Key(slot) : TombstoneKey(slot);
+            if (!(reverse ? range.IsAtOrAboveFrom(key.Span) : range.IsBelowTo(key.Span))) yield break;
             yield return slot;
         }
     }
 
     /// <summary>Counts the keys in a range, at about the cost of visiting a few hundred keys.</summary>
-    public int CountWithin(KeyRange range) =>
-        range.IsEmpty ? 0 : _order.CountBelow(range.To) - _order.CountBelow(range.From);
+    public int CountWithin(KeyRange range) => CountWithin(_order, range);
+
+    /// <summary>The same for the tombstones.</summary>
+    public int CountTombstonesWithin(KeyRange range) => CountWithin(_tombstones, range);
+
+    private static int CountWithin(KeyOrder order, KeyRange range) =>
+        range.IsEmpty ? 0 : order.CountBelow(range.To) - order.CountBelow(range.From);
 
     /// <summary>The slots whose keys are at or above this one, in their order. The table must not change
     /// meanwhile.</summary>
@@ -178,19 +233,56 @@ internal sealed class KeyTable
         ref var entry = ref _slots[slot];
         var before = entry.Record;
         entry.Record = _records.Add(slot, _records.KeyBytes(before), value, fields);
-        _records.Remove(before);
+        Release(before);
     }
 
-    /// <summary>Removes the key at the slot.</summary>
-    public void Remove(int slot)
+    /// <summary>Turns the key at the slot into a tombstone.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="change">The change that has deleted the key.</param>
+    public void Delete(int slot, long change)
     {
         _order.Remove(slot);
-        _byHash.Remove(Client.Key.HashOf(Key(slot).Span), slot);
-        ref var entry = ref _slots[slot];
-        _records.Remove(entry.Record);
-        entry = new Entry { Change = _free };
+        var record = _slots[slot].Record;
+        _slots[slot] = new Entry { Record = NoRecord, Change = change };
+        _tombstones.Add(slot, _records.KeyBytes(record));
+        (Count, TombstoneCount) = (Count - 1, TombstoneCount + 1);
+        Release(record);
+    }
+
+    /// <summary>R10: adds a tombstone and returns its slot, whose <see cref="Change"/> the caller sets next.</summary>
+    public int AddTombstone(Key key)
+    {
+        var slot = TakeSlot();
+        _slots[slot].Record = NoRecord;
+        _tombstones.Add(slot, key.Bytes.Span);
+        _byHash.Add(key.GetHashCode(), slot);
+        TombstoneCount++;
+        return slot;
+    }
+
+    /// <summary>Frees the slot of a tombstone, while the history still has its change.</summary>
+    public void RemoveTombstone(int slot)
+    {
+        _tombstones.Remove(slot);
+        _byHash.Remove(Client.Key.HashOf(TombstoneKey(slot).Span), slot);
+        _slots[slot] = new Entry { Change = _free };
         _free = slot + 1;
-        Count--;
+        TombstoneCount--;
+    }
+
+    /// <inheritdoc cref="RecordMemory.Tidy"/>
+    public void Tidy()
+    {
+        _records.Beside = BytesBesideRecords;
+        _records.Tidy();
+    }
+
+    private long BytesBesideRecords => BytesOfKey * (long)_byHash.Count + (_history?.Bytes ?? 0);
+
+    private void Release(RecordAddress record)
+    {
+        _records.Beside = BytesBesideRecords;
+        _records.Remove(record);
     }
 
     private int TakeSlot()

@@ -16,13 +16,18 @@ internal readonly record struct RecordAddress(int Segment, int Offset);
 /// <remarks>
 /// Invariant: removed records use at most half as many bytes as live ones, plus a few segments. Above that, the live
 /// records of the emptiest segment move to the end, which frees at least one byte for every two copied. Near the
-/// <see cref="Quota"/> the bound is an eighth, at the cost of more copying.
+/// <see cref="Quota"/> the bound is an eighth, at the cost of more copying. The unused end of a segment is at most a
+/// sixteenth of it.
 /// </remarks>
 /// <param name="moved">Called with the slot and the new address of each moved record.</param>
 internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 {
     private const int FirstSegmentSize = 4 * 1024;
     private const int SegmentSize = 256 * 1024;
+    private const int LargeRecord = SegmentSize / 16;
+
+    // The header of a segment's array, and its entry in the list.
+    private const int SegmentOverhead = 48;
 
     // The layout of a record: its slot (-1 once removed), the lengths of key, value and fields, and then the key, the
     // value and the fields.
@@ -41,7 +46,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     {
         // No byte is read before it is written. Large arrays do not move anyway; pinning puts them on a heap apart from
         // short-lived ones, which would leave gaps between them that are not returned to the operating system.
-        public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4);
+        public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(size, pinned: size > LargeRecord);
         public int Used { get; set; }
         public int Live { get; set; }
         public readonly int FreeBytes => Bytes.Length - Used;
@@ -56,8 +61,18 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <summary>The size of the live records, plus removed ones that are not yet reclaimed.</summary>
     public long UsedBytes { get; private set; }
 
-    /// <summary>The memory that the records should stay within, removed ones included.</summary>
+    /// <summary>The memory of all segments.</summary>
+    public long HeldBytes { get; private set; }
+
+    /// <summary>An upper bound of <see cref="HeldBytes"/> near the <see cref="Quota"/>, without a few
+    /// segments.</summary>
+    public long NeededBytes => LiveBytes + LiveBytes / 5;
+
+    /// <summary>The memory that the records should stay within, with removed ones and <see cref="Beside"/>.</summary>
     public long Quota { get; set; } = long.MaxValue;
+
+    /// <summary>What else counts toward the <see cref="Quota"/>.</summary>
+    public long Beside { get; set; }
 
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {
@@ -136,7 +151,13 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     public void Remove(RecordAddress address)
     {
         Release(address);
-        var tolerated = UsedBytes > Quota ? LiveBytes / 8 : LiveBytes / 2;
+        Tidy();
+    }
+
+    /// <summary>Reclaims one segment if removed records use too much.</summary>
+    public void Tidy()
+    {
+        var tolerated = UsedBytes + Beside > Quota ? LiveBytes / 8 : LiveBytes / 2;
         if (UsedBytes - LiveBytes > tolerated + 2 * SegmentSize) Clean();
     }
 
@@ -154,6 +175,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     private void Drop(int number)
     {
         UsedBytes -= _segments[number].Used;
+        HeldBytes -= _segments[number].Bytes.Length + SegmentOverhead;
         _segments[number] = default;
         _freeSegments.Push(number);
     }
@@ -166,9 +188,10 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     {
         var size = (int)Math.Clamp(UsedBytes, FirstSegmentSize, SegmentSize);
         // A large record gets its own segment, to avoid wasting the end of a shared one.
-        var alone = length > size / 4;
+        var alone = length > Math.Min(size / 4, LargeRecord);
         if (!_freeSegments.TryPop(out var number)) number = _segments.Add();
         _segments[number] = new Segment(alone ? length : size);
+        HeldBytes += _segments[number].Bytes.Length + SegmentOverhead;
         if (alone) return number;
         var before = _last;
         _last = number;

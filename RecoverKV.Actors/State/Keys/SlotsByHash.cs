@@ -47,6 +47,9 @@ internal sealed class SlotsByHash
 
     public int Count => _count;
 
+    /// <summary>The memory of its buckets and overflow lines.</summary>
+    public long Bytes => _buckets.Bytes + _overflow.Bytes;
+
     /// <summary>The slots with a hash. Nothing may change meanwhile.</summary>
     public Search Find(int hash) => new(this, hash);
 
@@ -118,6 +121,7 @@ internal sealed class SlotsByHash
         var last = --line.Count;
         (line.Hashes[at], line.Slots[at]) = (line.Hashes[last], line.Slots[last]);
         _count--;
+        if (_buckets.Count > Math.Max(1, 2 * (_count / Average))) RemoveBucket();
     }
 
     private void Link(int hash, int slot)
@@ -162,6 +166,21 @@ internal sealed class SlotsByHash
         ref var split = ref _buckets[added & (_mask >> 1)];
         var line = split;
         split = default;
+        Relink(line);
+    }
+
+    // Returns the slots of the last bucket to the one that it was split from.
+    private void RemoveBucket()
+    {
+        var line = _buckets[_buckets.Count - 1];
+        _buckets.RemoveLast();
+        if (_buckets.Count - 1 == _mask >> 1) _mask >>= 1;
+        Relink(line);
+    }
+
+    // Adds the slots of a detached bucket again, and frees its overflow lines.
+    private void Relink(Line line)
+    {
         while (true)
         {
             for (var i = 0; i < line.Count; i++) Link(line.Hashes[i], line.Slots[i]);

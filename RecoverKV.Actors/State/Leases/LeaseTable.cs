@@ -49,17 +49,29 @@ internal sealed class LeaseTable(int maxChanged)
     /// <summary>The approximate memory used by one lease.</summary>
     public const long BytesOfLease = 256;
 
+    // What the heap really has: a lease with its set of slots and its place in the queue of expiry times, an entry of a
+    // dictionary, and a place in a set of slots.
+    private const long HeldByLease = 288, HeldByEntry = 28, HeldBySlot = 16;
+
+    // Tables below about this size are not worth shrinking.
+    private const int MinCapacity = 8;
+
     private readonly Dictionary<long, Lease> _leases = [];
     private readonly LeaseOrder _order = new();
 
     // The leases changed since the last capture; null for a removed one.
     private Dictionary<long, Lease?> _changed = [];
     private long _capture = 1;
+    private long _slotCapacity;
 
     /// <summary>The clock on which their ages are counted.</summary>
     public LeaseClock Clock => field ??= new LeaseClock(this);
 
     public int Count => _leases.Count;
+
+    /// <summary>An upper estimate of the memory that it really has.</summary>
+    public long HeldBytes =>
+        HeldByLease * Count + HeldByEntry * (_leases.Capacity + _changed.Capacity) + HeldBySlot * _slotCapacity;
 
     /// <summary>How many of them have an age on the clock. One that is being renewed has none.</summary>
     public int Aging { get; private set; }
@@ -118,6 +130,10 @@ internal sealed class LeaseTable(int maxChanged)
     {
         _leases.Remove(lease.Record.Id);
         _order.Remove(lease);
+        // The lease may stay in the queue of expiry times.
+        _slotCapacity -= lease.Slots?.Capacity ?? 0;
+        lease.Slots = null;
+        if (_leases.Count < _leases.Capacity / 4 - MinCapacity) _leases.TrimExcess();
         if (lease.Record.CountedFrom != 0) Aging--;
         Digest -= DigestOf(lease.Record);
         Change(lease.Record.Id, null);
@@ -128,7 +144,10 @@ internal sealed class LeaseTable(int maxChanged)
     {
         if (id == 0) return;
         var lease = _leases[id];
-        (lease.Slots ??= []).Add(slot);
+        var slots = lease.Slots ??= [];
+        _slotCapacity -= slots.Capacity;
+        slots.Add(slot);
+        _slotCapacity += slots.Capacity;
         if (lease.WritableBy != Writer) lease.WritableBy = null;
     }
 
@@ -137,8 +156,12 @@ internal sealed class LeaseTable(int maxChanged)
     {
         if (id == 0) return;
         var lease = _leases[id];
-        lease.Slots!.Remove(slot);
-        if (id < 0 && lease.Slots.Count == 0) Remove(lease);
+        var slots = lease.Slots!;
+        _slotCapacity -= slots.Capacity;
+        slots.Remove(slot);
+        if (slots.Count < slots.Capacity / 4 - MinCapacity) slots.TrimExcess();
+        _slotCapacity += slots.Capacity;
+        if (id < 0 && slots.Count == 0) Remove(lease);
     }
 
     /// <summary>

@@ -19,6 +19,9 @@ internal sealed class Paged<T>
 
     public int Count { get; private set; }
 
+    /// <summary>The size of its pages.</summary>
+    public long Bytes { get; private set; }
+
     public ref T this[int index]
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -37,8 +40,22 @@ internal sealed class Paged<T>
         return Count++;
     }
 
+    /// <summary>Removes the last item. One empty page stays, so that adding and removing in turn allocates
+    /// nothing.</summary>
+    public void RemoveLast()
+    {
+        this[--Count] = default;
+        if (PageOf(Count, out _, out _) + 2 >= _pages.Length) return;
+        Bytes -= (long)_pages[^1].Length * Unsafe.SizeOf<T>();
+        _pages = _pages[..^1];
+    }
+
     // Large ones are pinned for the same reason as in RecordMemory.
-    private void AddPage(int bits) => _pages = [.. _pages, GC.AllocateArray<T>(1 << bits, pinned: bits == MaxBits)];
+    private void AddPage(int bits)
+    {
+        _pages = [.. _pages, GC.AllocateArray<T>(1 << bits, pinned: bits == MaxBits)];
+        Bytes += (long)Unsafe.SizeOf<T>() << bits;
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int PageOf(int index, out int at, out int bits)

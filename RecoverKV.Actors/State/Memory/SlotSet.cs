@@ -8,6 +8,8 @@ internal sealed class SlotSet
     // Whether the slots beyond the bitmap are in the set.
     private bool _isAll;
 
+    public long Bytes => (long)sizeof(ulong) * _words.Length;
+
     public bool Contains(int slot) =>
         slot >> 6 < _words.Length ? (_words[slot >> 6] >> (slot & 63) & 1) != 0 : _isAll;
 

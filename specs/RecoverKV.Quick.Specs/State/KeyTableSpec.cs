@@ -24,8 +24,21 @@ public sealed class KeyTableSpec
     {
         var fields = Fields(uid);
         if (table.Find(key) is >= 0 and var slot) table.Replace(slot, value, fields);
-        else table.Add(key, value, fields);
+        else
+        {
+            if (table.FindTombstone(key) is >= 0 and var tombstone) table.RemoveTombstone(tombstone);
+            table.Add(key, value, fields);
+        }
+
         Assert.Equal(fields, table.Fields(table.Find(key)));
+    }
+
+    private static void Delete(KeyTable table, History history, int slot, bool keepsTombstone)
+    {
+        var record = table.Record(slot);
+        table.Delete(slot, history.Add(1, record.Key.Span, 0, record));
+        Assert.Equal(slot, table.FindTombstone(new Key(record.Key)));
+        if (!keepsTombstone) table.RemoveTombstone(slot);
     }
 
     // Lengths for which a segment holds many records, few, and one.
@@ -37,7 +50,8 @@ public sealed class KeyTableSpec
         Gen.Select(Gen.Int[0, 40], Gen.Select(Gen.Int[0, 40], Gen.Int[0, 3], Lengths).List[0, 300]).Sample(
             (restored, steps) =>
             {
-                var table = new KeyTable();
+                var history = new History();
+                var table = new KeyTable(history);
                 var expected = new Dictionary<Key, (byte[] Value, long Uid, int Slot)>();
                 var slices = new List<(ReadOnlyMemory<byte> Slice, byte[] Value)>();
                 for (var i = 0; i < restored; i++)
@@ -54,7 +68,7 @@ public sealed class KeyTableSpec
                     table.Prefetch([key.GetHashCode(), i, -i]);
                     if (steps[i].Item2 == 0)
                     {
-                        if (expected.Remove(key, out var removed)) table.Remove(removed.Slot);
+                        if (expected.Remove(key, out var removed)) Delete(table, history, removed.Slot, i % 2 == 0);
                     }
                     else
                     {
@@ -88,13 +102,14 @@ public sealed class KeyTableSpec
     [Fact]
     public void A_hundred_thousand_keys_are_found_while_others_come_and_go()
     {
-        var table = new KeyTable();
+        var history = new History();
+        var table = new KeyTable(history);
         var removed = new HashSet<int>();
         for (var i = 0; i < 100_000; i++)
         {
             table.Add($"{i}", Encoding.ASCII.GetBytes($"value {i}"), new RecordFields(i + 1, 1, 1, 1));
             if (i % 3 != 0) continue;
-            table.Remove(table.Find($"{i / 2}"));
+            Delete(table, history, table.Find($"{i / 2}"), i % 2 == 0);
             removed.Add(i / 2);
         }
 

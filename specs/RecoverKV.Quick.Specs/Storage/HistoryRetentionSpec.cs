@@ -82,7 +82,8 @@ public sealed class HistoryRetentionSpec : CheckpointFileFixture
         var growth = _state.Bytes + _state.Keys.HistoryBytes - before;
 
         Assert.False(new DeleteRoom(0, growth - 1, 0).Keeps(4000, 4000 * 6, 4000 * 100));
-        Assert.True(new DeleteRoom(0, growth * 5 / 4, 0).Keeps(4000, 4000 * 6, 4000 * 100));
+        Assert.InRange(growth, 0, 4000 * 16);
+        Assert.True(new DeleteRoom(0, 4000 * (6 + 40), 0).Keeps(4000, 4000 * 6, 4000 * 100));
         _compaction.SetRoom(-1, isDiskFull: false);
         Assert.Equal((true, false), (_state.DeleteRoom.Keeps(1, 6, 100), _state.DeleteRoom.Keeps(1, 6, Limit)));
         _compaction.SetRoom(_room, isDiskFull: true);

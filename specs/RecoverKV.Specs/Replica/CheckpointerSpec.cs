@@ -57,6 +57,23 @@ public sealed class CheckpointerSpec : TestKit
     private void PeerTakesTheOneBefore() => _kit.Receive(3, new FetchState(E(1), 1, Uid.Zero, null));
 
     [Fact]
+    public void A_large_delete_that_overruns_it_makes_it_begin_again_in_a_new_file()
+    {
+        var keys = _kit.Core.State.Keys;
+        for (var i = 0; i < 40_000; i++) keys.Put($"bulk/{i}", [], 300, 1);
+        _checkpointer.Ask(new CheckpointNode(1), _client);
+        _checkpointer.Tick(_kit.Now);
+        _writer.ExpectMsg<CheckpointWriter.Begin>();
+
+        for (var i = 0; i < 40_000; i++) keys.Delete(keys.Keys.Find($"bulk/{i}"), 1);
+
+        Assert.InRange(keys.Changed.HeldBytes, 0, 100_000);
+        Assert.Equal(new CheckpointWriter.Begin(After: null, Shrinks: true), HandOver());
+        Assert.Equal(keys.Keys.Count, Assert.IsType<CheckpointWriter.Finish>(HandOver()).Head.Totals.Keys);
+        Assert.False(_client.HasMessages);
+    }
+
+    [Fact]
     public void It_waits_until_the_peer_is_in_service()
     {
         _checkpointer.Tick(_kit.Now);
