@@ -1,8 +1,10 @@
+using RecoverKV.Actors.Accounting;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
-/// Divides a node's memory limit among the data and all buffers. Each gets a share of what the process does not need
-/// for itself, but at least enough for the largest messages, and no more than it can make use of.
+/// Derives from a node's memory limit the most that each use may take: a share of what the process does not need for
+/// itself, but at least enough for the largest messages. The <see cref="MemoryAccount"/> bounds their sum.
 /// </summary>
 /// <remarks>The managed heap gets up to three quarters of the limit, as .NET gives it in a container. The rest is
 /// for code, stacks, SQLite and the kernel's socket buffers. Part of the heap stays free for garbage.</remarks>
@@ -37,11 +39,12 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The key history. Under load it takes up to twice as much until it is compacted.</summary>
     public long History => OfWrites(16, 4 * MiB, 64 * MiB);
 
-    /// <summary>The key histories of all spaces, beside a full <see cref="Quota"/>.</summary>
-    public long AllHistory => OfWrites(10, 2 * History, long.MaxValue) + 8 * MiB;
-
-    /// <summary>Up to where replicas may fill the heap with writes that were admitted without them.</summary>
-    public long Ceiling => (Quota + Heap) / 2;
+    /// <summary>The bounds of the node's account.</summary>
+    public MemoryLimits Limits =>
+        new(Heap, Quota, History, Results, Replication: WaitingWrites + Log + 2 * Frame, NodeBuffers.Floors(Frame))
+        {
+            MaxHistory = OfWrites(10, 2 * History, long.MaxValue) + 8 * MiB,
+        };
 
     /// <summary>The most that a setting can give to one buffer.</summary>
     public long MaxBuffer => OfWrites(32, Math.Max(8 * MiB, 2 * Frame), long.MaxValue);
@@ -103,8 +106,8 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The number of connections to one port.</summary>
     public int Connections => (int)Share(256 * KiB, 1024, int.MaxValue);
 
-    // The frame size, as far as this limit affords buffers of several frames.
-    private long Frame => Math.Min(FrameSize, MaxWrite / 2);
+    /// <summary>The frame size, as far as this limit affords buffers of several frames.</summary>
+    public long Frame => Math.Min(FrameSize, MaxWrite / 2);
 
     private long MinMessages => Math.Max(2L * FrameSize, 4 * Frame);
 

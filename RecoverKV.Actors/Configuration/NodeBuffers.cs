@@ -1,26 +1,59 @@
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Configuration;
 
-/// <summary>The totals of the client buffers of a node's key spaces. Each space's buffers have minimums and follow a
-/// quota that may be overbooked, so their sum has no other bound. Thread-safe.</summary>
-/// <param name="node">The budget of the node, whose members of the same names describe each buffer.</param>
-internal sealed class NodeBuffers(MemoryBudget node)
+/// <summary>The buffers of all key spaces of a node. Each use has a limit and a floor in their one pool.
+/// Thread-safe.</summary>
+internal sealed class NodeBuffers
 {
-    public ByteBudget NativeRequests { get; } = Above(node.NativeRequests);
+    /// <summary>What a connection to an HTTP port takes, with TLS.</summary>
+    public const int HttpConnection = 48 * 1024;
 
-    public ByteBudget NativeResponses { get; } = Above(node.NativeResponses);
+    /// <summary>What a call or a stream of a front takes.</summary>
+    public const int Call = 16 * 1024;
 
-    public ByteBudget Requests { get; } = Above(node.Requests);
+    private const long MiB = 1024 * 1024, Unlimited = long.MaxValue / 4;
 
-    public ByteBudget Backlog { get; } = Above(node.Backlog);
+    /// <param name="node">The budget of the node, whose members of the same names describe each buffer.</param>
+    public NodeBuffers(MemoryBudget node)
+    {
+        Pool = new BufferPool(Math.Max(0, node.Limits.DataRoom));
+        NativeRequests = Use(node.NativeRequests, node.Frame);
+        NativeResponses = Use(node.NativeResponses, node.Frame);
+        Requests = Use(node.Requests, 2 * node.Frame);
+        Responses = Use(node.Responses, node.Frame);
+        Backlog = Use(node.Backlog, MiB);
+        Watches = Use(node.Watches, MiB);
+        Events = Use(node.Events, MiB);
+        Connections = Use(Unlimited, 8 * MiB);
+    }
 
-    public ByteBudget Responses { get; } = Above(node.Responses);
+    public BufferPool Pool { get; }
 
-    public ByteBudget Watches { get; } = Above(node.Watches);
+    public ByteBudget NativeRequests { get; }
 
-    public ByteBudget Events { get; } = Above(node.Events);
+    public ByteBudget NativeResponses { get; }
+
+    public ByteBudget Requests { get; }
+
+    public ByteBudget Backlog { get; }
+
+    public ByteBudget Responses { get; }
+
+    public ByteBudget Watches { get; }
+
+    public ByteBudget Events { get; }
+
+    /// <summary>The connections and calls of clients. No further one is admitted while nothing is free.</summary>
+    public ByteBudget Connections { get; }
+
+    /// <summary>Counts the connections to peers, which are never refused.</summary>
+    public ByteBudget Peers => Pool.Budget;
+
+    /// <summary>The sum of the floors, for the largest message.</summary>
+    public static long Floors(long frame) => 5 * frame + 11 * MiB;
 
     // One space may have the node's whole share, and must leave something for the others.
-    private static ByteBudget Above(long share) => new(share + share / 2);
+    private ByteBudget Use(long share, long floor) => Pool.AddUse(share + share / 2, floor);
 }

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Configuration;
@@ -17,6 +18,13 @@ public sealed partial record NodeSettings
     internal bool HasAutoQuota { get; private init; }
 
     internal Remedies Remedies => Protocol.Remedies;
+
+    /// <summary>An empty account of this node's memory, in a process with this heap limit.</summary>
+    internal MemoryAccount NewAccount(long processHeap) => new(Self.Node.Name, Memory.Limits, Memory.Total!.Pool)
+    {
+        ProcessHeap = processHeap,
+        OwnQuota = HasAutoQuota ? null : Quota.Memory,
+    };
 
     /// <summary>The settings of this node's replica of a key space. Its buffers, history and journal are those of a
     /// node whose memory limit yields its quota.</summary>

@@ -260,7 +260,9 @@ public sealed partial record NodeSettings
                 Addresses = members.ToDictionary(m => m.Node, m => m.Endpoint),
                 IsJoining = pool.IsJoining,
                 MemoryQuota = quota.Memory,
-                Remedies = quota.Memory == memory.Quota ? Remedies.AtMemoryLimit : Remedies.OfCluster,
+                Remedies = quota.Memory == memory.Quota || quota.Memory == memory.Limits.MaxQuota
+                    ? Remedies.AtMemoryLimit
+                    : Remedies.OfCluster,
                 HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),
                 HistoryBytes = history,
                 HistoryBesideQuota = 2 * history + 2L * Math.Max(frameSize, ClientLimits.FrameBytes),

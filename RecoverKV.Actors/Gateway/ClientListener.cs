@@ -59,7 +59,9 @@ internal sealed class ClientListener
     internal Action<string> Warn { get; }
 
     /// <summary>Whether the memory limit allows no more connections.</summary>
-    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections;
+    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections || Meter?.Free <= 0;
+
+    private ByteBudget? Meter => _context.Settings.Memory.Total?.Connections;
 
     /// <summary>Whether a key space may have another connection, if need be in place of an idle one of its
     /// own.</summary>
@@ -68,7 +70,7 @@ internal sealed class ClientListener
     internal bool Admits(HandshakeRequest request, long freeDescriptors)
     {
         var extra = request.IsFront ? ForFronts : 0;
-        return _connections.Count - extra < _context.Settings.Memory.Connections
+        return _connections.Count - extra < _context.Settings.Memory.Connections && !(Meter?.Free <= 0)
             && ConnectionShares.OfProcess.Admits(request.Space, freeDescriptors + extra)
             || TryEvict();
     }
@@ -82,7 +84,7 @@ internal sealed class ClientListener
         Socket socket, Stream stream, FrameReader incoming, HandshakeRequest request, ClientCredentials credentials)
     {
         incoming.MaxLength = _context.FrameSize;
-        var link = new FrameLink(socket, stream, _strand, incoming, budget: _outgoing);
+        var link = new FrameLink(socket, stream, _strand, incoming, budget: _outgoing) { Meter = Meter };
         var connection = new ClientConnection(
             _system.Provider, this, link, $"{socket.RemoteEndPoint}", credentials,
             request.IsFront ? null : NodeMetrics.Of(_system));

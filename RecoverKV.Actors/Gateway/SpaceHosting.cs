@@ -55,9 +55,8 @@ internal interface ISpaceHost
     /// <summary>The state of its archiver; null if it has none.</summary>
     ArchiveFigures? Archive => null;
 
-    /// <summary>Reports the size of the keys and values. Returns the present quota and, if spaces share the node's
-    /// memory, how much of the quota that allows. Null leaves the configured quota.</summary>
-    (long Quota, long? Allowed)? ClaimMemory(long bytes, bool hasServed) => null;
+    /// <summary>The node's memory account, if the clients of this space may see it.</summary>
+    MemoryFigures? Memory => null;
 
     /// <summary>Reports what has been read from the disk so far.</summary>
     /// <exception cref="MemoryShortageException">The replica must stop.</exception>
@@ -65,7 +64,13 @@ internal interface ISpaceHost
     {
     }
 
-    /// <summary>Reports what the running replica holds. Returns whether its key history must shrink.</summary>
+    /// <summary>Reports what the running replica holds. Returns what it may hold; null leaves its
+    /// settings.</summary>
     /// <exception cref="MemoryShortageException">The replica must stop.</exception>
-    bool Hold(MemoryUse use) => false;
+    MemoryGrant? Hold(MemoryUse use, bool hasServed) => null;
+
+    /// <summary>Reports the writes that its sequencer holds.</summary>
+    void Sequencing(long bytes)
+    {
+    }
 }

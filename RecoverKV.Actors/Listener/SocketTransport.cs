@@ -180,7 +180,11 @@ internal sealed class SocketTransport : Transport
     {
         incoming.Trust(_longest);
         var filter = new PeerFilter(node, _context.Peers, line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
-        var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: _context.Settings.Memory.PeerLink);
+        var memory = _context.Settings.Memory;
+        var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: memory.PeerLink)
+        {
+            Meter = memory.Total?.Peers,
+        };
         var link = new AkkaLink(frames, filter, _local!, remote, Forget) { Traffic = MetricsOf(node).Traffic };
         _links.TryAdd(link, from);
         if (from is not null) _fromPeers[from] = link;

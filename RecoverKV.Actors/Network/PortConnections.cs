@@ -1,3 +1,6 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Network;
+
 namespace RecoverKV.Actors.Network;
 
 /// <summary>
@@ -5,9 +8,11 @@ namespace RecoverKV.Actors.Network;
 /// The oldest silent one gives way to a new one, so that silent connections cannot lock out others. Thread-safe.
 /// </summary>
 /// <param name="maxConnections">The number of places.</param>
-internal sealed class PortConnections(int maxConnections)
+/// <param name="memory">Counts the connections. While it has nothing free, the port is full.</param>
+internal sealed class PortConnections(int maxConnections, ByteBudget? memory = null)
 {
     private readonly int _maxSilent = Math.Min(FileDescriptorBudget.OfProcess.Silent, maxConnections / 4);
+    private readonly ByteBudget? _memory = memory;
     private readonly Lock _gate = new();
     private readonly HashSet<Place> _open = [];
     private readonly LinkedList<Place> _silent = new();
@@ -22,7 +27,7 @@ internal sealed class PortConnections(int maxConnections)
     {
         lock (_gate)
         {
-            if (_open.Count >= maxConnections && !CloseOldestSilent()) return null;
+            if ((_open.Count >= maxConnections || _memory?.Free <= 0) && !CloseOldestSilent()) return null;
             // They belong to no key space yet, and like one they leave half of the descriptors to other ports.
             if (_silent.Count > Math.Max(_maxSilent, freeDescriptors)) CloseOldestSilent();
             return new Place(this, close, freeDescriptors);
@@ -54,6 +59,7 @@ internal sealed class PortConnections(int maxConnections)
         {
             (_port, _close, _freeDescriptors, _silence) = (port, close, freeDescriptors, port._silent.AddLast(this));
             port._open.Add(this);
+            port._memory?.Add(NodeBuffers.HttpConnection);
         }
 
         /// <summary>Notes that the connection has sent a request.</summary>
@@ -69,7 +75,9 @@ internal sealed class PortConnections(int maxConnections)
             lock (_port._gate)
             {
                 EndSilence();
-                return _port._open.Remove(this);
+                if (!_port._open.Remove(this)) return false;
+                _port._memory?.Return(NodeBuffers.HttpConnection);
+                return true;
             }
         }
 

@@ -382,19 +382,22 @@ public sealed partial class ReplicaCore
         Settle();
     }
 
-    /// <summary>Changes the memory quota, from the next tick on. It decides only which writes are admitted.</summary>
-    internal void SetMemoryQuota(long bytes, long? allowed = null) =>
-        (State.Keys.Keys.Quota, _parts.Quota.Memory, _parts.Quota.Allowed) = (allowed ?? bytes, bytes, allowed);
-
-    /// <inheritdoc cref="Quota.HasExcessHistory"/>
-    internal void SetExcessHistory(bool value) => _parts.Quota.HasExcessHistory = value;
+    /// <summary>Takes the bounds that the node's memory account has set. They decide which writes and watches are
+    /// admitted, and what is freed early. The replicated state does not depend on them.</summary>
+    internal void Grant(MemoryGrant grant)
+    {
+        (_parts.Quota.Memory, _parts.Quota.Allowed) = (grant.Quota, grant.Allowed);
+        _parts.Quota.HasExcessHistory = grant.HasExcessHistory;
+        State.Keys.Keys.Quota = grant.IsShort ? 0 : grant.Allowed ?? grant.Quota;
+        State.Sessions.MemoryLimit = grant.IsShort ? Options.ResultBytes / 4 : Options.ResultBytes;
+        _machine.Watches.MayGrowBy(grant.FreeBuffers);
+    }
 
     /// <summary>What it holds in memory.</summary>
-    internal MemoryUse MemoryUse => new(State.Bytes, State.History.Bytes, _parts.Log.Entries.BytesInMemory)
+    internal MemoryUse MemoryUse => MemoryUse.Of(State) with
     {
-        // A large delete is kept with its tombstones. Those of compacted changes are only gone after the sweep.
-        Compactable = State.Compacted == State.Revision ? 0
-            : State.History.KeptBytes + (State.History.IsSwept ? State.Keys.HistoryBytes - State.History.Bytes : 0),
+        Log = _parts.Log.Entries.HeldBytes(Applied),
+        Queues = _machine.Watches.Bytes + _parts.Reads.WaitingBytes,
         IsInSync = _parts.Log.IsInSync,
     };
 

@@ -89,6 +89,7 @@ internal sealed class NodeReport(
     {
         MemoryBytes = space.Usage.Memory,
         MemoryQuota = space.MemoryQuota,
+        Memory = host.Space.Memory,
         DiskBytes = disk.Size.Used,
         DiskQuota = disk.Size.Limit,
         IsFull = space.DescribeCluster([]) is not null,

@@ -259,9 +259,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Tick(TimeSpan now)
     {
-        var bytes = _core.State.Bytes + _receiver.Bytes;
-        if (_host.Space.ClaimMemory(bytes, _owner.Progress.HasServed) is var (quota, allowed))
-            _core.SetMemoryQuota(quota, allowed);
         ReportMemory();
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
         _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
@@ -280,8 +277,10 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         try
         {
-            if (_replay is not null) _host.Space.Loaded(_core.MemoryUse);
-            else _core.SetExcessHistory(_host.Space.Hold(_core.MemoryUse with { Incoming = _receiver.Bytes }));
+            var use = _core.MemoryUse;
+            if (_replay is not null) _host.Space.Loaded(use);
+            else if (_host.Space.Hold(use with { Incoming = _receiver.Bytes }, _owner.Progress.HasServed) is { } grant)
+                _core.Grant(grant);
         }
         catch (MemoryShortageException e)
         {

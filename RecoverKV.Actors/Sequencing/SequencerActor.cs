@@ -35,6 +35,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly LagReporter _lags = new();
     private readonly TimeSpan _heartbeatInterval, _restInterval;
     private readonly SpaceRuntime _runtime = NodeHost.Of(Context.System).Runtime;
+    private readonly ISpaceHost _space = NodeHost.Of(Context.System).Space;
     private bool _hasBacklog;
     private Ticker _ticker = null!;
 
@@ -67,7 +68,11 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     protected override void PreStart() => _ticker = new Ticker(Timers, _runtime.Tick, _heartbeatInterval, Now);
 
     /// <inheritdoc/>
-    protected override void PostStop() => _refusals.Tick(TimeSpan.MaxValue);
+    protected override void PostStop()
+    {
+        _refusals.Tick(TimeSpan.MaxValue);
+        _space.Sequencing(0);
+    }
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -99,6 +104,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 else _ticker.Review(now, _runtime.IsIdle(_sequencer));
                 _callers.Tick(now);
                 _refusals.Tick(now);
+                _space.Sequencing(_sequencer.HeldBytes);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
                 break;
             case ClusterView view:

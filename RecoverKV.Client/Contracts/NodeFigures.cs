@@ -9,6 +9,9 @@ internal sealed record NodeFigures
     /// <summary>The most that they may take.</summary>
     public long MemoryQuota { get; init; }
 
+    /// <summary>The node's memory account; null from a key space, or a node of 0.6.0.</summary>
+    public MemoryFigures? Memory { get; init; }
+
     /// <summary>The size of the data directory.</summary>
     public long DiskBytes { get; init; }
 
@@ -87,6 +90,28 @@ internal sealed record NodeFigures
     /// <summary>The writes that the node's process has served. Each counts on the node that its client
     /// called.</summary>
     public RequestTotals Writes { get; init; } = RequestTotals.None;
+}
+
+/// <summary>What a node's heap holds for all its key spaces, in bytes.</summary>
+/// <param name="Limit">The bound of their sum.</param>
+/// <param name="Process">The program and the actor systems.</param>
+/// <param name="Data">Keys, values, leases and users, with their indexes.</param>
+/// <param name="History">Key histories.</param>
+/// <param name="Results">Sessions, and their results for retries.</param>
+/// <param name="Log">Log entries.</param>
+/// <param name="Transfers">States that are being copied from peers.</param>
+/// <param name="Buffers">Connections, requests, responses and watches.</param>
+internal sealed record MemoryFigures(
+    long Limit, long Process, long Data, long History, long Results, long Log, long Transfers, long Buffers)
+{
+    /// <summary>The parts, with the names that users see.</summary>
+    public (string Name, long Bytes)[] Parts =>
+    [
+        ("process", Process), ("data", Data), ("history", History), ("results", Results), ("log", Log),
+        ("transfers", Transfers), ("buffers", Buffers),
+    ];
+
+    public long Used => Process + Data + History + Results + Log + Transfers + Buffers;
 }
 
 /// <summary>The state of a node's archiver.</summary>

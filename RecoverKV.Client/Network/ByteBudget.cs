@@ -5,7 +5,7 @@ namespace RecoverKV.Client.Network;
 /// take the last eighth of the budget. Thread-safe.
 /// </summary>
 /// <param name="limit">The size of the budget, in bytes.</param>
-/// <param name="total">A larger budget, without a total of its own, from which every reservation is taken too.</param>
+/// <param name="total">A larger budget from which every reservation is taken too.</param>
 internal sealed class ByteBudget(long limit, ByteBudget? total = null)
 {
     /// <summary>The maximum size of a small reservation, in bytes.</summary>
@@ -13,6 +13,7 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _small = new(), _large = new();
+    private long _limit = limit;
     private long _taken;
     private int _waiting;
 
@@ -21,10 +22,14 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
         public long Bytes => bytes;
     }
 
-    internal long MaxBytes => limit;
+    internal long MaxBytes => Volatile.Read(ref _limit);
+
+    /// <summary>The usage up to which the total refuses nothing. If null, the total holds back only a budget that is
+    /// not empty, and keeps the same part of itself free as this budget does.</summary>
+    internal long? Floor { get; init; }
 
     /// <summary>The total usage up to which large reservations are granted.</summary>
-    internal long MaxLarge => limit - limit / 8;
+    internal long MaxLarge => MaxBytes - MaxBytes / 8;
 
     /// <summary>The number of bytes currently reserved.</summary>
     internal long Taken => Interlocked.Read(ref _taken);
@@ -34,16 +39,26 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
 
     /// <summary>The number of bytes that both this budget and its total have left. The total does not hold back an
     /// empty budget, so that others cannot stall its owner.</summary>
-    internal long Free => Taken == 0 ? limit : Math.Min(limit - Taken, total?.Free ?? long.MaxValue);
+    internal long Free => Taken == 0 && Floor is null ? MaxBytes
+        : Math.Min(MaxBytes - Taken, Math.Max(Floor - Taken ?? long.MinValue, total?.Free ?? long.MaxValue));
+
+    /// <summary>Changes the limit. Reservations above it stay.</summary>
+    internal void Resize(long bytes)
+    {
+        if (Interlocked.Exchange(ref _limit, bytes) >= bytes || Volatile.Read(ref _waiting) == 0) return;
+        lock (_gate) Serve();
+    }
 
     /// <summary>Reserves the bytes at once, ahead of any waiters. Returns false if they do not all fit.</summary>
-    internal bool TryTake(long bytes) => TryTake(bytes, limit);
+    internal bool TryTake(long bytes) => TryTake(bytes, MaxBytes);
 
     /// <summary>Reserves the bytes at once, unless the usage would exceed the ceiling.</summary>
     internal bool TryTake(long bytes, long ceiling)
     {
         if (!TryTakeOwn(bytes, ceiling)) return false;
-        if (total?.TryTake(bytes, (long)((double)ceiling / limit * total.MaxBytes)) ?? true) return true;
+        if (total is null || TryAddToFloor(bytes)) return true;
+        var ofTotal = Floor is null ? (long)((double)ceiling / MaxBytes * total.MaxBytes) : total.CeilingFor(bytes);
+        if (total.TryTake(bytes, ofTotal)) return true;
         ReturnOwn(bytes);
         return false;
     }
@@ -58,7 +73,7 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>The same within this budget's limit, but even beyond that of the total.</summary>
     internal bool TryAdd(long bytes)
     {
-        if (!TryTakeOwn(bytes, limit)) return false;
+        if (!TryTakeOwn(bytes, MaxBytes)) return false;
         total?.Add(bytes);
         return true;
     }
@@ -72,12 +87,12 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     {
         var since = TimeProvider.System.GetTimestamp();
         if (!await TakeOwnAsync(bytes, timeout, cancellation).ConfigureAwait(false)) return false;
-        if (total is null) return true;
+        if (total is null || TryAddToFloor(bytes)) return true;
         var left = TimeSpan.FromTicks(Math.Max(0, (timeout - TimeProvider.System.GetElapsedTime(since)).Ticks));
         var isTaken = false;
         try
         {
-            return isTaken = await total.TakeOwnAsync(bytes, left, cancellation).ConfigureAwait(false);
+            return isTaken = await total.TakeAsync(bytes, left, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -93,7 +108,14 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     }
 
     /// <summary>The total usage up to which a reservation of this size is granted.</summary>
-    internal long CeilingFor(long bytes) => bytes <= Small ? limit : MaxLarge;
+    internal long CeilingFor(long bytes) => bytes <= Small ? MaxBytes : MaxLarge;
+
+    private bool TryAddToFloor(long bytes)
+    {
+        if (!(Taken <= Floor)) return false;
+        total!.Add(bytes);
+        return true;
+    }
 
     private bool TryTakeOwn(long bytes, long ceiling)
     {

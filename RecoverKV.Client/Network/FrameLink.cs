@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using RecoverKV.Client.Threading;
 
@@ -56,6 +57,9 @@ internal sealed class FrameLink
 
     private const long ProgressInterval = 500;
 
+    // The objects of a connection, and the buffers of TLS.
+    private const int Overhead = 4 * 1024, TlsOverhead = 32 * 1024;
+
     private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
@@ -67,7 +71,8 @@ internal sealed class FrameLink
     private readonly Flush _flush;
     private readonly PriorityConnection? _lane;
     private readonly ByteBudget? _budget;
-    private long _taken;
+    private long _taken, _metered;
+    private bool _isClosed;
     private ILinkListener? _listener;
     private (Stream Stream, FrameReader Incoming)? _incomingLane;
     private Sending _sending;
@@ -108,6 +113,12 @@ internal sealed class FrameLink
     /// <summary>Runs the work that sends written frames. If null, it runs on the strand.</summary>
     internal Action<IThreadPoolWorkItem>? RunFlush { get; init; }
 
+    /// <summary>Counts what the connection holds beside its budgets. While it has nothing free, the connection keeps no
+    /// buffers.</summary>
+    internal ByteBudget? Meter { get; init; }
+
+    private bool IsShort => Meter?.Free <= 0;
+
     /// <summary>Starts delivering incoming frames. Call it only once.</summary>
     internal void Start(ILinkListener listener)
     {
@@ -133,6 +144,7 @@ internal sealed class FrameLink
             added = MayAdd(head.Length + body.Length) && _outgoing.TryAdd(head, body);
             begins = added && _sending == Sending.Nothing;
             if (begins) _sending = Sending.Soon;
+            Measure();
         }
 
         if (!added) Close();
@@ -140,6 +152,18 @@ internal sealed class FrameLink
         if (RunFlush is null) _strand.Execute(_flush);
         else RunFlush(_flush);
         return true;
+    }
+
+    // Called under the lock.
+    private void Measure()
+    {
+        if (Meter is null) return;
+        var held = _isClosed ? 0
+            : (_stream is SslStream ? TlsOverhead : Overhead) + _incoming.UnreservedBytes + _outgoing.Capacity
+                + (_budget is null ? _outgoing.PartBytes : 0);
+        if (held > _metered) Meter.Add(held - _metered);
+        else if (held < _metered) Meter.Return(_metered - held);
+        _metered = held;
     }
 
     private bool MayAdd(int length)
@@ -231,7 +255,13 @@ internal sealed class FrameLink
 
         _stream.Dispose();
         // Release the buffers now, because the closed link may stay referenced for a while.
-        lock (_gate) _outgoing.Clear();
+        lock (_gate)
+        {
+            _outgoing.Clear();
+            _isClosed = true;
+            Measure();
+        }
+
         Return(long.MaxValue);
     }
 
@@ -296,7 +326,7 @@ internal sealed class FrameLink
     }
 
     /// <summary>Delivers frames until the connection ends. Must be called on the strand.</summary>
-    private static async Task ReceiveAsync(
+    private async Task ReceiveAsync(
         Stream stream, FrameReader incoming, ILinkListener listener, Strand.Entry strand)
     {
         var reportedAt = 0L;
@@ -322,7 +352,14 @@ internal sealed class FrameLink
                 await strand;
             }
 
-            if (await stream.ReadAsync(incoming.GetMemory()).ConfigureAwait(false) is not (> 0 and var bytes)) return;
+            var held = incoming.UnreservedBytes;
+            var memory = incoming.GetMemory(IsShort);
+            if (incoming.UnreservedBytes != held || Volatile.Read(ref _metered) == 0 && Meter is not null)
+            {
+                lock (_gate) Measure();
+            }
+
+            if (await stream.ReadAsync(memory).ConfigureAwait(false) is not (> 0 and var bytes)) return;
             await strand;
             incoming.Received(bytes);
         }
@@ -368,7 +405,8 @@ internal sealed class FrameLink
     {
         lock (_gate)
         {
-            var any = _outgoing.TryTake(out bytes);
+            var any = _outgoing.TryTake(out bytes, IsShort);
+            Measure();
             _sending = any ? Sending.Soon : Sending.Nothing;
             ends = any || _closing;
             return any;

@@ -60,6 +60,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// </summary>
     internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
 
+    /// <summary>The part of its buffer that does not count toward the budget. Any thread may read it.</summary>
+    internal int UnreservedBytes => Math.Max(0, _buffer.Length - _taken);
+
     /// <summary>The bytes that have been received but not yet consumed.</summary>
     internal ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
@@ -85,13 +88,15 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     }
 
     /// <summary>Returns the buffer space for the next read, which is never empty.</summary>
+    /// <param name="isShort">Whether memory is short, so that the buffer is no larger than a frame needs.</param>
     /// <exception cref="InvalidDataException">Too much memory is held by partially received frames.</exception>
-    internal Memory<byte> GetMemory()
+    internal Memory<byte> GetMemory(bool isShort = false)
     {
         var length = _end - _start;
         var old = _buffer;
         var size = old.Length;
         if (NeedsMemory) size = Announced;
+        else if (length == 0 && isShort) size = MinSize;
         // A full buffer suggests that more data is waiting, so grow it, within a bound set by the maximum frame length.
         else if (_end == size && size < Kept) size = Math.Min(2 * size, Kept);
         else if (length == size) size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
@@ -186,6 +191,12 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
     /// <summary>The number of queued bytes.</summary>
     internal long Length => _partBytes + _length;
 
+    /// <summary>The size of the buffers into which frames are copied.</summary>
+    internal long Capacity => (long)_waiting.Length + _leaving.Length;
+
+    /// <summary>The size of the queued bodies that were not copied.</summary>
+    internal long PartBytes => _partBytes;
+
     /// <summary>
     /// Queues the head and the body as one frame, or returns false if that would exceed the limit. The writer takes
     /// ownership of the body, because a large one is not copied.
@@ -229,7 +240,9 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
     }
 
     /// <summary>Dequeues the next bytes to send. They remain valid until the next call.</summary>
-    internal bool TryTake(out ReadOnlyMemory<byte> bytes)
+    /// <param name="bytes">The bytes.</param>
+    /// <param name="isShort">Whether memory is short, so that no buffer is kept for later frames.</param>
+    internal bool TryTake(out ReadOnlyMemory<byte> bytes, bool isShort = false)
     {
         if (_parts.TryDequeue(out bytes))
         {
@@ -240,7 +253,8 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
         (_waiting, _leaving) = (_leaving, _waiting);
         bytes = _leaving.AsMemory(0, _length);
         _length = 0;
-        if (_waiting.Length > kept) _waiting = [];
+        if (_waiting.Length > kept || isShort) _waiting = [];
+        if (bytes.IsEmpty && isShort) _leaving = [];
         return bytes.Length > 0;
     }
 }

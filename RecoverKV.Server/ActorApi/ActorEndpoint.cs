@@ -48,7 +48,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
         (_warnings, _errors) = (new RateLimitedLog(log), new FrontErrors(log));
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
-        _partialFrames = new ByteBudget(settings.Memory.NativeRequests);
+        _partialFrames = new ByteBudget(settings.Memory.NativeRequests, settings.Memory.Total?.NativeRequests);
         foreach (var listener in listeners)
             _ = NodeSockets.AcceptAllAsync(
                 listener.AcceptAsync, socket => _errors.Observe("a handshake", ServeAsync(socket)), _warnings,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
@@ -16,8 +17,10 @@ namespace RecoverKV.Server.ActorApi;
 /// <param name="warnings">Where to report what clients do wrong.</param>
 /// <param name="metrics">Counts the connections.</param>
 /// <param name="congestedBytes">The unsent bytes above which large replies are refused.</param>
+/// <param name="buffers">Those of the whole node.</param>
 internal sealed class ClientConnections(
-    Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics, long congestedBytes) : Setup
+    Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics, long congestedBytes,
+    NodeBuffers? buffers = null) : Setup
 {
     private const int MaxConnections = 1000;
 
@@ -25,7 +28,7 @@ internal sealed class ClientConnections(
     private static readonly TimeSpan Replacement = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, ClientConnection> _byOrigin = [];
-    private readonly ByteBudget _unsent = new(4 * congestedBytes + 3L * frameSize);
+    private readonly ByteBudget _unsent = new(4 * congestedBytes + 3L * frameSize, buffers?.NativeResponses);
     private Strand? _strand;
     private volatile bool _isClosed;
 
@@ -40,7 +43,7 @@ internal sealed class ClientConnections(
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether so many replies are unsent that large ones should be refused.</summary>
-    public bool IsCongested => _unsent.Taken > congestedBytes;
+    public bool IsCongested => _unsent.Taken > congestedBytes || _unsent.Free <= 0;
 
     /// <summary>The unsent bytes of one connection above which it is closed.</summary>
     public long MaxUnreadBytes => 2 * congestedBytes + frameSize;
@@ -71,11 +74,15 @@ internal sealed class ClientConnections(
         }
 
         if (_byOrigin.Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
+        if (buffers?.Connections.Free <= 0) return Refuse(client, "the node has no memory for another connection");
         client.Incoming.MaxLength = frameSize;
         client.Incoming.Skipping = length => warnings.Add(
             LogEvents.ClientMessageDropped,
             $"Dropped a message of {length} bytes from {client.From}; at most {frameSize} are allowed.");
-        var link = new FrameLink(client.Socket, client.Stream, _strand!, client.Incoming, budget: _unsent);
+        var link = new FrameLink(client.Socket, client.Stream, _strand!, client.Incoming, budget: _unsent)
+        {
+            Meter = buffers?.Connections,
+        };
         var connection = new ClientConnection(client, link, address, this);
         // Akka routes replies by this address, so two clients with the same one would get each other's.
         if (!_byOrigin.TryAdd(client.Origin, connection))

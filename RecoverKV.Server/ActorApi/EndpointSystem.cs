@@ -45,7 +45,8 @@ internal sealed class EndpointSystem
     {
         var (settings, metrics) = (node.Settings, node.Metrics);
         var connections = new ClientConnections(
-            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3)
+            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3,
+            settings.Memory.Total)
         {
             Errors = errors,
         };

@@ -58,6 +58,7 @@ internal sealed class EtcdApi
         NativeAddress = node.Settings.Self.Endpoint,
         Protocols = HttpProtocols.Http1AndHttp2,
         MaxConnections = Math.Min(MaxConnections, node.Settings.Memory.Connections),
+        Memory = node.Budget.Connections,
         Addresses = node.Settings.Etcd.Listen,
         Credentials = node.EtcdCredentials ?? node.Credentials,
         HasCertificateUsers = node.Settings.Etcd.HasCertificateUsers,

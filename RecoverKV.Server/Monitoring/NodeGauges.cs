@@ -115,6 +115,12 @@ internal sealed class NodeGauges
         Add("leases", null, "The client leases in the node's state.", (_, f) => f.Leases);
         Add("memory.used", "By", "The memory of keys and values, as the quota counts it.", (_, f) => f.MemoryBytes);
         Add("memory.quota", "By", "The most memory that keys and values may take.", (_, f) => f.MemoryQuota);
+        _meter.CreateObservableGauge(
+            "recoverkv.heap.used",
+            () => (_status?.Figures?.Memory?.Parts ?? []).Select(
+                part => new Measurement<long>(part.Bytes, new KeyValuePair<string, object?>("part", part.Name))),
+            "By", "What the node's memory account holds, for all key spaces.");
+        Add("heap.limit", "By", "The bound of that account's sum.", (_, f) => f.Memory?.Limit);
         Add("disk.used", "By", "The size of the data directory.", (_, f) => f.DiskQuota > 0 ? f.DiskBytes : null);
         Add("disk.quota", "By", "The size at which writes that add data are rejected.",
             (_, f) => f.DiskQuota > 0 ? f.DiskQuota : null);

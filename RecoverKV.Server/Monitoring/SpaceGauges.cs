@@ -42,8 +42,8 @@ internal sealed class SpaceGauges
         OfPool("replicas.missing", "How many fewer replicas serve than the space should have.",
             s => s.IsOrphaned ? null : s.MissingReplicas);
         OfPool("orphaned", "Whether replicas of this name are not in the catalogue.", s => s.IsOrphaned ? 1 : 0);
-        OfNode("memory.used", "The memory that the node's key spaces use.", host => host.Memory.Used);
-        OfNode("memory.limit", "The memory that the node has for them.", host => host.Memory.Limit);
+        OfNode("memory.used", "The memory that the node's key spaces use.", host => host.Memory.SharedUsed);
+        OfNode("memory.limit", "The memory that the node has for them.", host => host.Memory.SharedLimit);
         OfNode("disk.used", "The size of the files of the node's key spaces.", host => host.Disk.Used);
         OfNode("disk.limit", "The size at which they cannot grow.", host => host.Disk.Used + host.Disk.Free);
         OfNode("disk.kept", "The size of the deleted spaces that the node keeps.", host => host.Kept.Bytes);

@@ -109,6 +109,9 @@ internal static class StatusJson
         ["isObserver"] = overview.IsObserver(n),
         ["outsideReason"] = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
         ["readMode"] = n.Figures is null ? null : n.Figures.ReadsByMajority ? "majority" : "lease",
+        ["memoryAccount"] = n.Figures?.Memory is not { } memory ? null : new JsonObject(
+            memory.Parts.Append((Name: "limit", Bytes: memory.Limit))
+                .Select(part => KeyValuePair.Create(part.Name, (JsonNode?)part.Bytes))),
         ["archive"] = n.Figures?.Archive is not { } archive ? null : new JsonObject
         {
             ["ageSeconds"] = (long?)archive.Age?.TotalSeconds,

@@ -49,7 +49,12 @@ internal static class StatusText
         + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
 
     /// <summary>A table with the row of one node, and its note.</summary>
-    public static string OfNode(NodeStatus node, StatusOverview overview) => Of([node], overview);
+    public static string OfNode(NodeStatus node, StatusOverview overview) =>
+        Of([node], overview) + (node.Figures?.Memory is { } memory ? $"\n{Memory(memory)}" : "");
+
+    private static string Memory(MemoryFigures memory) => TextTable.Wrap(
+        $"memory: {memory.Used >> 20} of {memory.Limit >> 20} MiB ("
+        + $"{string.Join(", ", memory.Parts.Select(part => $"{part.Name} {part.Bytes >> 20}"))})");
 
     private static string Of(NodeStatus[] nodes, StatusOverview overview)
     {

@@ -43,6 +43,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
                 WrongPortMessage = wrongPort,
                 Protocols = HttpProtocols.Http2,
                 MaxConnections = MaxConnections,
+                Memory = options.Budget.Connections,
                 Credentials = options.Credentials,
                 Failed = options.LocalNode?.Fail,
                 Configure = kestrel => SetLimits(kestrel.Limits),

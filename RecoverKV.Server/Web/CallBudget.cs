@@ -32,6 +32,9 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>Watch events that have not been sent. The replica sends no more while it is used up.</summary>
     public ByteBudget Events { get; } = new(memory.Events, memory.Total?.Events);
 
+    /// <summary>The connections and calls of the whole node.</summary>
+    public ByteBudget? Connections => memory.Total?.Connections;
+
     /// <summary>For how long a call waits for memory, a large request may take to arrive, and a client may read
     /// nothing of a large response.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
@@ -56,17 +59,20 @@ internal sealed class CallBudget(MemoryBudget memory)
     public bool BeginCall(string connection, bool isUrgent, out ClientShare client)
     {
         var (limit, extra) = (memory.Calls, isUrgent ? memory.Calls / 4 : 0);
+        Connections?.Add(NodeBuffers.Call);
+        var hasMemory = isUrgent || !(Connections?.Free < 0);
         lock (_gate)
         {
             client = CollectionsMarshal.GetValueRefOrAddDefault(_clients, connection, out _)
                 ??= new ClientShare(connection, memory);
             if (++client.Calls <= MaxCallsOfClient) _calls++;
-            return _calls <= limit + extra && client.Calls <= Share.Of(limit) + extra / 2;
+            return hasMemory && _calls <= limit + extra && client.Calls <= Share.Of(limit) + extra / 2;
         }
     }
 
     public void EndCall(ClientShare client)
     {
+        Connections?.Return(NodeBuffers.Call);
         lock (_gate)
         {
             if (client.Calls-- <= MaxCallsOfClient) _calls--;

@@ -23,7 +23,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly PortConnections _connections = new(port.MaxConnections);
+    private readonly PortConnections _connections = new(port.MaxConnections, port.Memory);
     private KestrelServer? _kestrel;
 
     /// <summary>Cancelled when the server begins to stop. It should end the front's streams.</summary>

@@ -372,6 +372,26 @@ tests:
           - { labels: '{alertname="RecoverKVDiskNearlyFull"}', value: 1 }
           - { labels: '{alertname="RecoverKVFull"}', value: 1 }
 
+  - name: data and buffers together fill the heap
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x20
+      - series: recoverkv_heap_used_bytes{job="recoverkv", instance="a", part="data"}
+        values: 60x20
+      - series: recoverkv_heap_used_bytes{job="recoverkv", instance="a", part="buffers"}
+        values: 10x10 35x10
+      - series: recoverkv_heap_limit_bytes{job="recoverkv", instance="a"}
+        values: 100x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVHeapNearlyFull"}', value: 1 }
+
   - name: a certificate expires in 14 days and 5 minutes
     interval: 1m
     input_series:

@@ -163,6 +163,15 @@ groups:
           action: Delete keys, or add memory and raise `quota.memory`, one node at a time.
           runbook: docs/operate/capacity.md#quotas
 
+      - alert: RecoverKVHeapNearlyFull
+        expr: sum without (part) (recoverkv_heap_used_bytes) / recoverkv_heap_limit_bytes > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the heap in its memory account."
+          action: See with `recoverkv status NODE` what holds it. Delete data, or raise `memory-limit`.
+          runbook: docs/reference/limits.md#memory
+
       - alert: RecoverKVDiskNearlyFull
         expr: recoverkv_disk_used_bytes / recoverkv_disk_quota_bytes > 0.8
         for: 10m

@@ -1,5 +1,5 @@
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.PoolSimulation;
 
@@ -25,7 +25,17 @@ internal sealed class Resources(Machine machine)
 
     public long Needed => Loaded.Sum() + 3 * Reserve;
 
-    public long FreeMemory => Memory - Loaded.Sum(bytes => bytes + SpaceRecord.Overhead);
+    /// <summary>What a node's account leaves of <see cref="Memory"/> beside those replicas.</summary>
+    public long FreeMemory
+    {
+        get
+        {
+            var limits = new MemoryLimits(Heap: 2 * Memory + (64 << 20), Quota: Memory, 0, 0, 0, 0);
+            var account = new MemoryAccount(machine.Name, limits, new(0));
+            foreach (var bytes in Loaded) account.Open().Hold(new(bytes) { IsInSync = true }, Memory, hasServed: true);
+            return account.SharedFree;
+        }
+    }
 
     public bool IsShort => Free < Needed || FreeMemory <= 0;
 

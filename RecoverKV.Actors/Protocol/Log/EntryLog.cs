@@ -76,6 +76,14 @@ public sealed class EntryLog
     /// <summary>Roughly what the entries in memory take.</summary>
     public long BytesInMemory => _bytes;
 
+    /// <summary>An upper estimate of its heap. An entry that is not applied yet also has its decoded request.</summary>
+    internal long HeldBytes(Uid applied)
+    {
+        const long Decoded = 256, Entry = 64;
+        var unapplied = Math.Clamp(_held.Highest - applied, 0, _bytes / Entry);
+        return _bytes + _bytes / 8 + Decoded * unapplied + 2 * SegmentSize * Entry;
+    }
+
     /// <summary>How many pieces the index of facts has.</summary>
     internal int IndexCount => _index.Count;
 

@@ -22,6 +22,8 @@ internal sealed class BlockedReads(ProtocolOptions options)
     private long _bytes;
 
     /// <summary>Whether none waits.</summary>
+    public long Bytes => _bytes;
+
     public bool IsEmpty => _waiting.Count == 0 && _unindexed.Count == 0;
 
     /// <summary>The read waits for a uid; false if there is no room for it.</summary>

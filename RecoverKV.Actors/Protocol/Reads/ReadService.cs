@@ -12,6 +12,9 @@ internal sealed class ReadService(
 {
     private readonly Queries _queries = machine.Queries;
 
+    /// <summary>The memory of the reads that wait.</summary>
+    public long WaitingBytes => waiting.Bytes;
+
     /// <summary>Whether reads of consistency <see cref="ReadConsistency.Available"/> are answered from whatever this
     /// replica has applied.</summary>
     public bool AnswersAlone(TimeSpan now) =>

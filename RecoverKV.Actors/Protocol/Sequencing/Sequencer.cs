@@ -57,6 +57,9 @@ internal sealed class Sequencer
     /// <summary>The uid that the last queued request has or will get; null unless a view is active.</summary>
     public Uid? LastQueued => _active?.Batches.Last + _queue.Count;
 
+    /// <inheritdoc cref="WriteQueue.HeldBytes"/>
+    public long HeldBytes => _queue.HeldBytes;
+
     /// <summary>The commit point and the progress of the replicas; null unless a view is active.</summary>
     public (Uid Committed, Dictionary<MemberId, Uid> Contiguous)? Progress =>
         _active is { } view ? (view.Batches.Committed, view.Followers.Progress()) : null;

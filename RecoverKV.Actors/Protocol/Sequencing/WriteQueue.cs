@@ -40,6 +40,9 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>The size of those requests.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The memory of all open writes. Each takes about 512 bytes beside its content.</summary>
+    public long HeldBytes => _openBytes + 512L * _open.Count;
+
     /// <summary>By how much the state grows at most when all open writes are applied.</summary>
     public long ReservedSpace { get; private set; }
 

@@ -19,7 +19,7 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>The memory quota, which the host may change.</summary>
     public long Memory { get; set; } = context.Options.MemoryQuota;
 
-    /// <summary>As much of it as the node has memory for; null unless key spaces share that.</summary>
+    /// <summary>As much of it as the node has memory for; null if that is all, and no key spaces share it.</summary>
     public long? Allowed { get; set; }
 
     /// <summary>Whether its node lacks the memory for its key history, according to the host.</summary>

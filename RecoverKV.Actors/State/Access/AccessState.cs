@@ -52,6 +52,9 @@ internal sealed class AccessState
     /// <inheritdoc cref="AccessSwitch.Revision"/>
     public long Revision => _contents.Switch.Revision;
 
+    /// <summary>An upper estimate of the heap that it takes, with the decoded permissions.</summary>
+    public long HeldBytes => 8 * _contents.Bytes + 512L * _contents.Records.Count;
+
     /// <summary>The users by their names.</summary>
     public ImmutableSortedDictionary<string, UserEntry> Users => _contents.Users;
 

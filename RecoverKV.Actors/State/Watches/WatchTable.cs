@@ -53,7 +53,10 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     private readonly List<Watch> _found = [], _reading = [], _passed = [];
     private readonly HashSet<Watch> _toNotify = [];
 
-    private long _bytes;
+    // What the watches of a replica get while its node has no memory left.
+    private const long MinBytes = 256 * 1024;
+
+    private long _bytes, _granted = long.MaxValue;
 
     // Counted since the last catch-up step, because many revisions may be applied at once.
     private long _bytesSent;
@@ -75,6 +78,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>The memory limit of all watches, including the bounds of their ranges.</summary>
     public long MaxBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The memory of all watches.</summary>
+    public long Bytes => _bytes;
+
     /// <summary>For specs: the most late watches that get the same change in one step.</summary>
     internal int MaxSharers { get; init; } = MaxWatches;
 
@@ -95,6 +101,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (WatchIndex.IsSlow(range)) share.RangeWatches += sign;
     }
 
+    /// <summary>The node has this much memory left for new watches.</summary>
+    public void MayGrowBy(long bytes) => _granted = Math.Max(MinBytes, _bytes + bytes);
+
     /// <summary>Starts a watch, or sends the client a refusal.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
@@ -112,7 +121,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             return;
         }
 
-        if (Count >= MaxWatches || _bytes >= MaxBytes || IsUsedUp(caller.Share, request.Range, MaxBytes)
+        if (Count >= MaxWatches || _bytes >= Math.Min(MaxBytes, _granted)
+            || IsUsedUp(caller.Share, request.Range, MaxBytes)
             || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
         {
             notify(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));

@@ -73,10 +73,10 @@ internal static class CheckpointReader
 
         void Report()
         {
-            var use = new MemoryUse(state.Bytes, state.History.Bytes);
-            if (use.Stored - reported < 1024 * 1024) return;
-            reported = use.Stored;
-            loaded?.Invoke(use);
+            var bytes = state.Bytes + state.History.Bytes;
+            if (bytes - reported < 1024 * 1024) return;
+            reported = bytes;
+            loaded?.Invoke(MemoryUse.Of(state));
         }
     }
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;

@@ -38,6 +38,7 @@ internal static class FiguresCodec
         writer.Int(27, figures.SlowMajority);
         writer.Bool(28, figures.PoolFaults is not null);
         foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
+        if (figures.Memory is { } memory) Write(writer, 31, memory);
         writer.End(mark);
     }
 
@@ -72,8 +73,23 @@ internal static class FiguresCodec
             ReadsByMajority = m.Bool(25),
             TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
             SlowMajority = m.Int(27),
+            Memory = m.Message(31, DecodeMemory),
             PoolFaults = m.Bool(28) ? m.Messages(29, DecodeFault, ClientLimits.Nodes) : null,
         };
+    }
+
+    private static void Write(WireWriter writer, int field, MemoryFigures memory)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, memory.Limit);
+        foreach (var (index, part) in memory.Parts.Index()) writer.Int(2 + index, part.Bytes);
+        writer.End(mark);
+    }
+
+    private static MemoryFigures DecodeMemory(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        return new MemoryFigures(m.Int(1), m.Int(2), m.Int(3), m.Int(4), m.Int(5), m.Int(6), m.Int(7), m.Int(8));
     }
 
     private static void Write(WireWriter writer, int field, PoolFault fault)

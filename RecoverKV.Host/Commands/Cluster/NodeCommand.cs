@@ -111,6 +111,7 @@ internal static class NodeCommand
         try
         {
             await using var server = await RecoverKvServer.StartAsync(settings, log, interrupt.Token);
+            HeapProbe.Start(server);
             // Nothing else reports which port was free.
             if (settings.ActorApi.Port == 0 && server.ActorPath is { } path)
                 terminal.Out.WriteLine($"actor API at {path}");

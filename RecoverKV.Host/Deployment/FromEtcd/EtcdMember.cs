@@ -174,7 +174,7 @@ internal sealed partial class EtcdMember
         // In etcd, only the quota bounds the key history.
         Set("history.keep-bytes", $"{(quota > 0 ? Math.Max(quota, 16 * MiB) : DefaultQuota) / 4}B");
         if (quota is < 0 or > DefaultQuota)
-            _flags.Warnings.Add("whatever quota-backend-bytes allows, puts fail once keys fill 40% of a node's memory");
+            _flags.Warnings.Add("whatever quota-backend-bytes allows, puts fail once keys fill half a node's memory");
         RequestBytes = Math.Max(0, _flags.Number("max-request-bytes"));
         if (SizeLimits.FrameFor(RequestBytes) is null) throw _flags.Invalid("max-request-bytes", "at most 31 MiB");
         if (_flags.Number("max-txn-ops") is not (> 0 and var operations)) return;

@@ -1,7 +1,9 @@
 using RecoverKV.Actors;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
@@ -21,19 +23,16 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     private readonly SpaceHost _host;
     private readonly Func<SpaceRecord> _record;
     private readonly NodeLogger _log;
-    private readonly NodeMemory.Account _memory;
     private readonly NodeDisk.Account _disk;
     private volatile bool _hasServed;
-    private long _closedUntil;
+    private long _closedUntil, _sequencing;
 
-    public HostedSpace(
-        SpaceHost host, Func<SpaceRecord> record, NodeStore store, NodeMemory.Account memory, NodeHeap.Claim heap,
-        NodeLogger log)
+    public HostedSpace(SpaceHost host, Func<SpaceRecord> record, NodeStore store, MemoryClaim claim, NodeLogger log)
     {
-        (_host, _record, Store, _memory, _log, Stopping) = (host, record, store, memory, log, _stopping.Token);
-        (Id, Heap) = (Record.Id, heap);
+        (_host, _record, Store, _log, Stopping) = (host, record, store, log, _stopping.Token);
+        (Id, Claim) = (Record.Id, claim);
         if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
-        _disk = host.Disk.Open(() => (_memory.Bytes, _hasServed));
+        _disk = host.Disk.Open(() => (Claim.Data, _hasServed));
     }
 
     /// <summary>Its id in the catalogue; empty for the default space.</summary>
@@ -45,7 +44,10 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <summary>Null if the node has no archive.</summary>
     public Archiver? Archiver { get; }
 
-    public NodeHeap.Claim Heap { get; }
+    public MemoryClaim Claim { get; }
+
+    /// <inheritdoc/>
+    public MemoryFigures? Memory => Claim.IsDefault ? _host.Memory.Figures : null;
 
     public RecoverKvNode Node => Store.Current!;
 
@@ -90,20 +92,20 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public (long Quota, long? Allowed)? ClaimMemory(long bytes, bool hasServed)
+    public void Loaded(MemoryUse use) => Claim.Loaded(use);
+
+    /// <inheritdoc/>
+    public MemoryGrant? Hold(MemoryUse use, bool hasServed)
     {
         var quota = Record.Quota is > 0 and var recorded ? recorded : Store.Settings.Quota.Memory;
-        var limits = _memory.Update(bytes, quota, hasServed);
-        if (hasServed && !_hasServed) Heap.EndReservation();
+        var grant = Claim.Hold(use with { Queues = use.Queues + Volatile.Read(ref _sequencing) }, quota, hasServed);
         _hasServed = hasServed;
-        return limits;
+        _host.WarnOfMemory();
+        return grant;
     }
 
     /// <inheritdoc/>
-    public void Loaded(MemoryUse use) => Heap.Loaded(use);
-
-    /// <inheritdoc/>
-    public bool Hold(MemoryUse use) => Heap.Hold(use);
+    public void Sequencing(long bytes) => Volatile.Write(ref _sequencing, bytes);
 
     /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise
     /// null.</summary>
@@ -175,8 +177,8 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         await _stopping.CancelAsync();
         if (Archiver is not null) await Archiver.DisposeAsync();
         if (Store.Current is { } node) await node.DisposeAsync();
-        _memory.Close();
-        Heap.Dispose();
+        Claim.Dispose();
+        _host.WarnOfMemory();
         _disk.Close();
         await Store.DisposeAsync();
         _stopping.Dispose();

@@ -90,7 +90,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 return new NodeResponse
                 {
                     Service = found?.Service ?? Service.None,
-                    Memory = found?.Heap.Use is { IsInSync: true } use ? use.Data + use.History : null,
+                    Memory = found?.Claim.Use is { IsInSync: true } use ? use.Stored - use.Log : null,
                 };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:
                 return new NodeResponse { Nodes = (await replica.ListAsync())?.AllNodes.Select(n => n.Node).ToArray() };
@@ -149,7 +149,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var reading = OwnThread.Run(() =>
         {
             host.Disk.MakeRoom(SpaceFiles.SizeOfDirectory(data));
-            using var claim = host.Heap.Open();
+            using var claim = host.Memory.Open();
             lock (_inspecting) return SpaceFiles.Inspect(data, call.View, claim.Loaded);
         });
         // It may have to wait for the others, each of which has its own time.

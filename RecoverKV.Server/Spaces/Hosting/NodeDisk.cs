@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors.Common;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;

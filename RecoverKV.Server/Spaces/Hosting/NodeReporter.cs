@@ -26,7 +26,7 @@ internal sealed class NodeReporter(SpaceHost host)
             (settings.Http.Enabled, settings.Http.Port), (settings.Grpc.Enabled, settings.Grpc.Port),
             (settings.ActorApi.Enabled, settings.ActorApi.Port),
         ];
-        var capacity = host.Memory.Capacity(_defaultBytes, host.Placed.Count());
+        var capacity = host.Shares.Capacity(_defaultBytes, host.Placed.Count());
         var report = new NodeReport(
             version, settings.Pool.Zone, capacity, settings.Etcd.SpacePortOffset,
             [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
@@ -35,7 +35,7 @@ internal sealed class NodeReporter(SpaceHost host)
             IsForeign = !follows,
             MaxReplicas = settings.Pool.MaxReplicas,
             DiskCapacity = host.Disk.Capacity(first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
-            Free = host.Disk.Headroom(host.Memory.Free),
+            Free = host.Disk.Headroom(host.Memory.SharedFree),
         };
         return await OwnThread.Run(
             () => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root), SizeOf));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Serialization;
@@ -81,10 +82,10 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
     private async Task<TimeSpan> StepAsync(CancellationToken stop)
     {
-        if (_replica is { Heap: { IsStopped: true } stopped })
+        if (_replica is { Claim: { IsStopped: true } stopped })
         {
             _wait = new MemoryWait(stopped.Use.Stored, stopped.Bytes);
-            (Problem, HasFailed) = (NodeHeap.Stopped, true);
+            (Problem, HasFailed) = (MemoryAccount.Stopped, true);
             await StopAsync();
             // Data that only failed to open is tried again at the node's next start.
             if (stopped.IsOpened) _wait.Write(Data);
@@ -93,7 +94,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
         if (_replica is null && _wait is null && (_wait = MemoryWait.Read(Data)) is not null)
         {
-            (Problem, HasFailed) = (NodeHeap.Stopped, true);
+            (Problem, HasFailed) = (MemoryAccount.Stopped, true);
             return Busy;
         }
 
@@ -126,20 +127,20 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         return Busy;
     }
 
-    private async Task<NodeHeap.Claim?> ClaimMemoryAsync(CancellationToken stop)
+    private async Task<MemoryClaim?> ClaimMemoryAsync(CancellationToken stop)
     {
-        if (_wait is null || !Directory.Exists(Data)) return host.Heap.Open(Wakeup.Signal);
+        if (_wait is null || !Directory.Exists(Data)) return host.Memory.Open(Wakeup.Signal);
         // What is left is known only when the others have their data.
         if (host.Default.View is null || host.Runners.Any(runner => runner.IsLoading)) return null;
         var needed = await _wait.NeededAsync(host, Record, stop);
-        if (host.Heap.TryResume(needed, Wakeup.Signal) is { } claim) return claim;
-        Problem = host.Heap.Describe(needed);
+        if (host.Memory.TryResume(needed, Wakeup.Signal) is { } claim) return claim;
+        Problem = host.Memory.Describe(needed);
         if (!_isWaitLogged) _log(new LoggedEvent(LogEvents.ReplicaLacksMemory, $"The replica waits; {Problem}"));
         _isWaitLogged = true;
         return null;
     }
 
-    private async Task<HostedSpace> StartAsync(NodeHeap.Claim claim, CancellationToken stop)
+    private async Task<HostedSpace> StartAsync(MemoryClaim claim, CancellationToken stop)
     {
         await host.Starts.WaitAsync(stop);
         HostedSpace? replica = null;
@@ -153,7 +154,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             var founders = space.Founders();
             var settings = host.Settings.ForSpace(
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
-            replica = new HostedSpace(host, () => Record, new NodeStore(settings), host.Memory.Open(), claim, logger);
+            replica = new HostedSpace(host, () => Record, new NodeStore(settings), claim, logger);
             var runtime = SpaceRuntime.OfAdditional(
                 message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
             runtime = runtime with { Liveness = host.Links.Liveness, Recovery = host.Recoveries.For(space.Name) };

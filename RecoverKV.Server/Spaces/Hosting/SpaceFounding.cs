@@ -41,7 +41,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
     private void Restore(string source, string data)
     {
         if (!Directory.Exists(data)) host.Disk.MakeRoom(Math.Max(call.WorkingBytes, SpaceFiles.SizeOf(source)));
-        using var claim = host.Heap.Open();
+        using var claim = host.Memory.Open();
         if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call);
         else SpaceFiles.RescueFrom(source, call.Source.View, data, host.Settings, call.Bump, claim.Loaded);
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
@@ -26,6 +27,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     private readonly Lazy<SpaceLinks> _links;
     private readonly NodeCalls _calls;
     private readonly NodeLogger _log;
+    private readonly UsageWarning _memoryWarning;
     private readonly Task _running;
     private volatile Rebuilds? _rebuilds;
 
@@ -37,15 +39,14 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
         var stored = new Lazy<LocalCatalogue>(() => ReadStoredCatalogue(node.Settings));
         Kept = new KeptReplicas(() => Loaded.IsCompleted ? Catalogue : stored.Value, Runs, Time, log.For("spaces"));
-        Memory = new NodeMemory(node.Settings, log.For("spaces"));
-        Heap = new NodeHeap(
-            node.Settings.Self.Node.Name, node.Settings.Memory, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        Memory = node.Settings.NewAccount(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        (Shares, _memoryWarning) = (new MemoryShares(node.Settings, Memory), new("memory", log.For("spaces")));
         Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
         Recoveries = new RecoverySummary(node.Settings.Self.Node.Name, log.For("recovery"));
         Sweeper = new KeptSweeper(this, log.For("spaces"));
         _defaultRecord =
             new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [node.Settings.Self.Node.Name]);
-        DefaultSpace = new HostedSpace(this, () => _defaultRecord, node, Memory.OpenDefault(), Heap.OpenVital(), log);
+        DefaultSpace = new HostedSpace(this, () => _defaultRecord, node, Memory.OpenDefault(), log);
         Root = new PoolRoot(node);
         (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
@@ -79,9 +80,9 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
 
     public IPoolRoot Root { get; }
 
-    public NodeMemory Memory { get; }
+    public MemoryAccount Memory { get; }
 
-    public NodeHeap Heap { get; }
+    public MemoryShares Shares { get; }
 
     public NodeDisk Disk { get; }
 
@@ -157,6 +158,8 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         : hasCatalogue || !Exchange.IsSynced && (Catalogue.Former.Count > 0 || Default.View is { Epoch: 0 })
             ? RebuildState.NoCatalogue
         : RebuildState.Done;
+
+    public void WarnOfMemory() => _memoryWarning.Update(Memory.HasReplicas ? Memory.SharedUsed : 0, Memory.SharedLimit);
 
     public Guid NewId() => Guid.NewGuid();
 
@@ -285,6 +288,6 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         }
 
         if (!Settings.HasAutoQuota || catalogue.Version == 0) return;
-        _defaultRecord = _defaultRecord with { Quota = Memory.DefaultQuotaBeside(Placed) };
+        _defaultRecord = _defaultRecord with { Quota = Shares.DefaultQuotaBeside(Placed) };
     }
 }

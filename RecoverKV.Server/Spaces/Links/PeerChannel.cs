@@ -44,6 +44,9 @@ internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>
 
     public static byte[] Ping { get; } = [(byte)FrameKind.Ping];
 
+    /// <inheritdoc cref="FrameLink.Meter"/>
+    public ByteBudget? Meter { get; init; }
+
     /// <summary>Takes each answer to a ping.</summary>
     public Action<byte[]>? Answered { get; init; }
 
@@ -149,7 +152,10 @@ internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>
         try
         {
             var (socket, stream, incoming) = await connect(peer);
-            var link = new FrameLink(socket, stream, NodeThreads.NewStrand(), incoming, waiting: maxBytes);
+            var link = new FrameLink(socket, stream, NodeThreads.NewStrand(), incoming, waiting: maxBytes)
+            {
+                Meter = Meter,
+            };
             incoming.Trust(ClientLimits.FrameBytesMost);
             lock (_gate)
             {

@@ -28,6 +28,7 @@ internal sealed class SpaceLinks : IDisposable
     private readonly PeerConnector _connector;
     private readonly ConnectDelays _delays;
     private readonly long _maxBytes;
+    private readonly ByteBudget? _meter;
     private readonly ITimer _sweeps;
     private volatile Member[] _kept = [];
     private volatile bool _isDisposed;
@@ -39,6 +40,7 @@ internal sealed class SpaceLinks : IDisposable
         ListenerContext context, Action<Guid, PeerEnvelope> deliver, Func<ReadOnlyMemory<byte>, Task<byte[]>> serve)
     {
         (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.PeerLink);
+        _meter = context.Settings.Memory.Total?.Peers;
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
         _delays = context.Delays;
@@ -98,7 +100,10 @@ internal sealed class SpaceLinks : IDisposable
     {
         var (socket, stream, reader) = connection;
         // Large messages are decoded here, which must not keep a thread from the replicas.
-        var link = new FrameLink(socket, stream, NodeThreads.NewStrand(isTimeSliced: true), reader, waiting: _maxBytes);
+        var link = new FrameLink(socket, stream, NodeThreads.NewStrand(isTimeSliced: true), reader, waiting: _maxBytes)
+        {
+            Meter = _meter,
+        };
         reader.Trust(ClientLimits.FrameBytesMost + Small);
         var incoming = new Incoming(this, link, from);
         _incoming[incoming] = true;
@@ -123,6 +128,7 @@ internal sealed class SpaceLinks : IDisposable
     private PeerChannel NewChannel(Member to, Guid lane, long maxBytes) =>
         new(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes, () => Ended(to.Node.Name))
         {
+            Meter = _meter,
             Answered = lane == SharedLane ? answer => Liveness.Heard(to.Node, answer) : null,
         };
 

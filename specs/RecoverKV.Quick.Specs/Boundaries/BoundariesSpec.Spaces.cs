@@ -10,7 +10,7 @@ public sealed partial class BoundariesSpec
     [
         new("Actors/Gateway/SpaceRuntime.cs Actors/Gateway/NodeHost.cs Actors/Configuration/NodeSettings.Spaces.cs",
             "They define the default space, which is all that a node without a server has."),
-        new("Server/RecoverKvServer.cs Server/Spaces/Hosting/SpaceHost.cs Server/Spaces/Hosting/NodeMemory.cs",
+        new("Server/RecoverKvServer.cs Server/Spaces/Hosting/SpaceHost.cs Actors/Accounting/MemoryAccount.cs",
             "They create it, give it the memory that the others leave, and stop it last, as it has the node's port."),
         new("Actors/Listener/ConnectionAcceptor.cs Server/Spaces/KeySpaces.cs Server/Spaces/Fronts/SpaceCalls.cs "
             + "Server/ActorApi/SpaceStores.cs Server/Etcd/EtcdEndpoint.cs Server/Http/Console/SpaceConsoles.cs",

@@ -15,6 +15,7 @@ public sealed class NodeFiguresSpec
     {
         MemoryBytes = 1,
         MemoryQuota = long.MaxValue,
+        Memory = new(21, 22, 23, 24, 25, 26, 27, 28),
         DiskBytes = 3,
         DiskQuota = 4,
         IsFull = true,
@@ -39,6 +40,17 @@ public sealed class NodeFiguresSpec
         {
             MemoryBytes = 1,
             MemoryQuota = long.MaxValue,
+            Memory = new()
+            {
+                Limit = 21,
+                Process = 22,
+                Data = 23,
+                History = 24,
+                Results = 25,
+                Log = 26,
+                Transfers = 27,
+                Buffers = 28,
+            },
             DiskBytes = 3,
             DiskQuota = 4,
             IsFull = true,

@@ -54,11 +54,11 @@ public sealed class MemoryBudgetSpec
             options.BatchesInFlight, options.FetchesInFlight, api.MaxRequests, api.MaxWatches,
         ];
 
-        Assert.Equal([153, 38, 8, 8, 8, 16384, 5, 8, 16384, 96], effective);
+        Assert.Equal([195, 38, 8, 8, 8, 16384, 5, 8, 16384, 96], effective);
         Assert.Equal(effective.Length, settings.Warnings.Count);
         Assert.Equal(
             "recoverkv.quota.memory: 8192MiB is too much for a node with 512MiB of memory (recoverkv.memory-limit); "
-            + "using 153MiB", settings.Warnings[0]);
+            + "using 195MiB", settings.Warnings[0]);
     }
 
     [Theory]

@@ -133,7 +133,7 @@ public sealed class UpkeepSpec
     {
         var kit = Sequencer(log: 100);
         if (isFollower) kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 100) with { Lacks = Lacking.History });
-        else kit.Core.SetExcessHistory(true);
+        else kit.Core.Grant(new(long.MaxValue, null) { HasExcessHistory = true });
         Assert.InRange(Assert.IsType<Compact>(Assert.Single(Proposed(kit.Run(120, 100, 2, 3)))).Revision, 48, 54);
     }
 

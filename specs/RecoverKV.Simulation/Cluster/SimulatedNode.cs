@@ -319,7 +319,14 @@ internal sealed class SimulatedNode
 
     private void StartTicks(int life)
     {
-        Action<ReplicaCore> input = core => core.Tick(Clock);
+        var memory = _cluster.Scenario.HasMemoryAccount
+            ? new SimulatedMemory(_cluster, Id, new Prng(_cluster.Scenario.Seed ^ (ulong)(life * 16 + Index) << 32))
+            : null;
+        Action<ReplicaCore> input = core =>
+        {
+            memory?.Tick(core);
+            core.Tick(Clock);
+        };
         Action? tick = null;
         tick = () =>
         {

@@ -18,7 +18,7 @@ public sealed class StateReceiverSpec : TestKit
     {
         var kit = CoreKit.Start(2, 3, Journal(View1(1, 2), Batch(1, 1, 300)));
         var receiver = new StateReceiver(kit.Core, TestActor, new ClientLoad());
-        kit.Core.SetMemoryQuota(Quota, null);
+        kit.Core.Grant(new(Quota, null));
         Assert.Equal(long.MaxValue, Granted());
 
         kit.Receive(1, Beat(1, kit.Now, 300));
@@ -27,7 +27,7 @@ public sealed class StateReceiverSpec : TestKit
         Assert.InRange(Granted(), Quota / 2, Quota - kit.Core.State.Bytes);
 
         receiver.Tick();
-        kit.Core.SetMemoryQuota(Quota, Quota);
+        kit.Core.Grant(new(Quota, Quota));
         Assert.Equal(0, Granted());
 
         long Granted()

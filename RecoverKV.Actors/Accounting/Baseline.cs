@@ -1,4 +1,4 @@
-namespace RecoverKV.Server.Spaces.Hosting;
+namespace RecoverKV.Actors.Accounting;
 
 /// <summary>The size from which a replica's growth counts: its smallest since its node ran short. Not
 /// thread-safe.</summary>

@@ -1,0 +1,247 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Accounting;
+
+/// <summary>
+/// The one account of a node's memory. Each replica reports what it holds through a <see cref="MemoryClaim"/>, and the
+/// buffers of clients draw on one pool. The account has no clock and does no I/O. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Its sum stays below <see cref="MemoryLimits.Total"/>, because the uses give way in this order:
+/// <list type="number">
+/// <item>The buffers of clients get what the replicas leave, above their floors.</item>
+/// <item>Key histories are compacted, results for retries are dropped, and garbage is reclaimed. Writes wait.</item>
+/// <item>Writes that add data are refused once the data could not be overwritten or deleted otherwise.</item>
+/// <item>A replica that is not in-sync cannot refuse what its space has accepted, so it stops.</item>
+/// </list>
+/// </remarks>
+/// <param name="node">The name of the node.</param>
+/// <param name="limits">Its bounds.</param>
+/// <param name="buffers">The pool of the buffers. The account sets its size.</param>
+internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool buffers)
+{
+    public const string Stopped = "it is stopped for lack of memory";
+
+    private readonly HashSet<MemoryClaim> _claims = [];
+    private readonly Lock _gate = new();
+    private MemorySums _sums;
+
+    // To what the key histories must shrink, once, so that a stopped replica fits.
+    private long? _historyToResume;
+
+    /// <summary>The heap limit of the process, which may be above the node's. Stored data opens up to it.</summary>
+    public long ProcessHeap { get; init; } = limits.Heap;
+
+    /// <summary>The configured quota of the default space, which it has to itself; null if it shares.</summary>
+    public long? OwnQuota { get; init; }
+
+    /// <summary>Whether a replica of an additional key space runs.</summary>
+    public bool HasReplicas => _sums.Replicas > 0;
+
+    /// <summary>What the quotas of the key spaces share.</summary>
+    public long SharedLimit => Math.Max(0, limits.Quota - (OwnQuota ?? 0));
+
+    /// <summary>Their keys and values, and <see cref="MemoryLimits.BusyReplica"/> for each additional one.</summary>
+    public long SharedUsed
+    {
+        get
+        {
+            lock (_gate) return _sums.Shared + _sums.Replicas * limits.BusyReplica;
+        }
+    }
+
+    /// <summary>By how much their keys and values may still grow.</summary>
+    public long SharedFree
+    {
+        get
+        {
+            lock (_gate) return Math.Max(0, Math.Min(SharedLimit - SharedUsed, DataFree));
+        }
+    }
+
+    /// <summary>What is in use now.</summary>
+    public MemoryFigures Figures
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return new MemoryFigures(
+                    limits.Total, limits.Process + _sums.Replicas * limits.Replica, _sums.HeldData, _sums.History,
+                    _sums.Results, _sums.Log, _sums.Incoming, _sums.Queues + buffers.Budget.Taken);
+            }
+        }
+    }
+
+    private long DataFree => MemoryLimits.DataIn(
+        limits.DataRoom - _sums.NeededData - _sums.Incoming - _sums.Replicas * limits.BusyReplica);
+
+    // What the replicas hold apart from their key histories and queues, if their data grows to what it needs.
+    private long Committed => _sums.LargestData + _sums.Incoming + _sums.Results + _sums.Replicas * limits.Replica;
+
+    // What is left of the total for the key histories.
+    private long HistoryRoom =>
+        limits.Total - limits.Process - Committed - _sums.Log - _sums.Queues - buffers.Committed;
+
+    private long Stored => _sums.Stored + _claims.Count * limits.Replica;
+
+    /// <summary>The claim of a replica that opens its files.</summary>
+    /// <param name="evicted">Is called if it must stop for the default space. It must not block.</param>
+    public MemoryClaim Open(Action? evicted = null) => Add(new MemoryClaim(this) { Evicted = evicted });
+
+    /// <summary>The claim of the default space, without which the node cannot run. The others give way to it.</summary>
+    public MemoryClaim OpenDefault() => Add(new MemoryClaim(this) { IsDefault = true, IsShared = OwnQuota is null });
+
+    /// <summary>Reserves the memory for a replica that was stopped; null if it does not fit. The key histories of the
+    /// others then shrink, if that is enough.</summary>
+    public MemoryClaim? TryResume(long needed, Action? evicted = null)
+    {
+        lock (_gate)
+        {
+            var left = limits.Ceiling - Stored - limits.Replica - WithMargin(needed);
+            if (left >= 0)
+                return Add(new MemoryClaim(this) { Evicted = evicted, IsOpened = true, Reserved = WithMargin(needed) });
+            left += _sums.Compactable;
+            if (left >= _claims.Sum(claim => Math.Min(claim.Use.Compactable, MinHistory))) _historyToResume = left;
+            return null;
+        }
+    }
+
+    /// <summary>Why a replica of this size is left stopped.</summary>
+    public string Describe(long needed)
+    {
+        lock (_gate)
+        {
+            return $"{Stopped}: it needs at least {(WithMargin(needed) >> 20) + 1} MiB, and {node} has "
+                + $"{Math.Max(0, limits.Ceiling - Stored - limits.Replica) >> 20} MiB left. Raise "
+                + "recoverkv.memory-limit, or move or delete a space";
+        }
+    }
+
+    /// <inheritdoc cref="MemoryClaim.Loaded"/>
+    internal void Loaded(MemoryClaim claim, MemoryUse use)
+    {
+        lock (_gate) Report(claim, use with { IsInSync = false });
+    }
+
+    /// <inheritdoc cref="MemoryClaim.Hold"/>
+    internal MemoryGrant Hold(MemoryClaim claim, MemoryUse use, long quota, bool hasServed)
+    {
+        lock (_gate)
+        {
+            Report(claim, use, isRunning: true, hasServed);
+            var isShort = _sums.History > HistoryRoom;
+            var (granted, allowed) = Allow(claim, quota, hasServed);
+            return new MemoryGrant(granted, allowed)
+            {
+                IsShort = isShort,
+                HasExcessHistory = HasExcessHistory(use.Compactable)
+                    || isShort && use.Queues + use.Log + use.Compactable > limits.Unit / 4,
+                FreeBuffers = buffers.Budget.Free,
+            };
+        }
+    }
+
+    internal void Close(MemoryClaim claim)
+    {
+        lock (_gate)
+        {
+            if (_claims.Remove(claim)) Count(claim, -1);
+        }
+    }
+
+    private MemoryClaim Add(MemoryClaim claim)
+    {
+        lock (_gate)
+        {
+            _claims.Add(claim);
+            Count(claim, 1);
+            return claim;
+        }
+    }
+
+    private void Count(MemoryClaim claim, int sign)
+    {
+        _sums = _sums.Plus(claim, sign);
+        if (sign < 0 && _claims.Contains(claim)) return;
+        buffers.Budget.Resize(Math.Max(
+            0,
+            limits.Ceiling - Committed - Math.Max(_sums.History, limits.History)
+                - Math.Max(_sums.Log + _sums.Queues, limits.Replication)));
+    }
+
+    private void Report(MemoryClaim claim, MemoryUse use, bool isRunning = false, bool hasServed = false)
+    {
+        if (claim.IsStopped || !_claims.Contains(claim)) throw Shortage(claim);
+        Count(claim, -1);
+        claim.Use = use;
+        if (use.IsInSync || !claim.IsOpened) claim.Settled = use.Stored;
+        claim.IsOpened |= isRunning;
+        claim.IsRunning |= isRunning;
+        if (hasServed) claim.Reserved = 0;
+        Count(claim, 1);
+        if (!use.IsInSync) StopWhatDoesNotFit(claim);
+        if (claim.IsStopped) throw Shortage(claim);
+    }
+
+    // The quota of a replica, and how much of it the node has memory for. Once nothing is free, each space is held to
+    // about its size at that moment.
+    private (long Quota, long? Allowed) Allow(MemoryClaim claim, long quota, bool hasServed)
+    {
+        var isShared = claim.IsShared && _sums.Replicas > 0;
+        var free = isShared ? SharedFree : Math.Max(0, DataFree);
+        var baseline = claim.Baseline.Update(claim.Data, isShort: free == 0, hasServed);
+        if (isShared && claim.IsDefault) quota = claim.KeepWritable(quota, 16 * limits.Unit, hasServed);
+        if (baseline + free >= quota) return (quota, isShared ? quota : null);
+        // A put is admitted as if its key were new, so a space needs the slack to overwrite its values. The free memory
+        // is rounded down, so that small writes of other spaces seldom change the status of an idle one.
+        var slack = Math.Clamp(SharedLimit / 8 / (_sums.Replicas + 1), limits.Unit / 4, 2 * limits.Unit);
+        return (quota, Math.Min(quota, baseline + free - free % (slack / 2) + slack));
+    }
+
+    private long MinHistory => 2 * limits.Unit;
+
+    // The histories may use what the data leaves. If they exceed that, those above an equal share must shrink.
+    private bool HasExcessHistory(long bytes)
+    {
+        var limit = Math.Min(
+            limits.MaxHistory + Math.Max(0, limits.MaxQuota - _sums.Data), limits.Ceiling - _sums.Data);
+        if (_sums.Compactable <= _historyToResume) _historyToResume = null;
+        limit = Math.Min(limit, _historyToResume ?? limit);
+        return _sums.Compactable > limit && bytes > Math.Max(MinHistory, limit / _claims.Count);
+    }
+
+    private void StopWhatDoesNotFit(MemoryClaim claim)
+    {
+        claim.IsStopped = Exceeds(claim, claim.IsDefault ? claim.Counted + limits.Replica : Stored);
+        if (!claim.IsDefault || claim.IsStopped || !Exceeds(claim, Stored)) return;
+        var others = _claims.Where(other => other != claim && !other.IsStopped)
+            .OrderBy(other => other.Use.IsInSync).ThenByDescending(other => other.Counted).ToList();
+        var left = others.Append(claim).Sum(one => one.Counted + limits.Replica);
+        foreach (var other in others.TakeWhile(_ => Exceeds(claim, left)))
+        {
+            (other.IsStopped, left) = (true, left - other.Counted - limits.Replica);
+            other.Evicted?.Invoke();
+        }
+    }
+
+    // What a replica has stored opens as far as the process's heap goes. It may grow beyond that size only up to the
+    // ceiling. The default space may go closer to the limit.
+    private bool Exceeds(MemoryClaim claim, long total)
+    {
+        var heap = ProcessHeap - Math.Max(24 * limits.Unit, ProcessHeap / 32);
+        var (ceiling, settled) = claim.IsDefault
+            ? (Math.Max(limits.Ceiling, heap / 8 * 7), Math.Max(claim.Settled, 16 * limits.Unit))
+            : (limits.Ceiling, claim.Settled);
+        return total > heap || total > ceiling && claim.Bytes > WithMargin(settled);
+    }
+
+    // The margin keeps a replica that resumes from stopping again at once.
+    private long WithMargin(long bytes) => bytes + bytes / 8 + limits.Unit;
+
+    private MemoryShortageException Shortage(MemoryClaim claim) => new(
+        $"{node} lacks the memory for data and key history of more than {claim.Bytes >> 20} MiB. Raise "
+        + $"recoverkv.memory-limit, which gives it a heap of {limits.Heap >> 20} MiB.");
+}

@@ -1,0 +1,124 @@
+using CsCheck;
+using RecoverKV.Actors.Accounting;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Specs.Memory;
+
+/// <summary>The sum of a node's account, when every use takes all that it is granted.</summary>
+public sealed class MemoryAccountSpec
+{
+    private const long MiB = 1024 * 1024;
+
+    [Fact]
+    public void The_default_quota_fits_at_every_limit_and_frame_size() =>
+        Gen.Select(Gen.Int[256, 1024].Select(n => n * MiB), Gen.Int[0, 3].Select(n => 1 << 2 * n), Gen.Int[1, 26]).Sample(
+            (limit, factor, frameBits) =>
+            {
+                var limits = new MemoryBudget(limit * factor, 1 << Math.Max(16, frameBits)).Limits;
+                Assert.InRange(MemoryLimits.DataIn(limits.DataRoom), limits.Quota, limits.Heap);
+            },
+            iter: 1000);
+
+    [Fact]
+    public void Greedy_spaces_and_clients_stay_within_the_heap_in_any_order() =>
+        Gen.Select(Gen.Int[0, 3].Select(n => 256 << n), Gen.Int[0, 11].Array[200], Gen.Double[1.1, 1.6]).Sample(
+            (limit, steps, overhead) =>
+            {
+                var (settings, account) = Node(limit);
+                var all = settings.Memory.Total!;
+                ByteBudget[] uses =
+                [
+                    all.NativeRequests, all.NativeResponses, all.Requests, all.Responses, all.Backlog, all.Watches,
+                    all.Events, all.Connections,
+                ];
+                MemoryClaim[] spaces = [account.OpenDefault(), account.Open(), account.Open(), account.Open()];
+                foreach (var step in steps)
+                {
+                    if (step < spaces.Length) Grow(spaces[step], overhead, limit * MiB / 128);
+                    else while (uses[step - spaces.Length].TryTake(MiB / 16)) continue;
+                    Assert.InRange(account.Figures.Used, 0, settings.Memory.Heap);
+                }
+            },
+            iter: 100);
+
+    [Fact]
+    public void Buffers_get_what_the_data_leaves_and_never_less_than_their_floors()
+    {
+        var (settings, account) = Node(512);
+        var (all, claim) = (settings.Memory.Total!, account.OpenDefault());
+        claim.Hold(new(0) { IsInSync = true }, 150 * MiB, hasServed: true);
+        Assert.Equal(48 * MiB, all.Responses.Free);
+
+        claim.Hold(new(280 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
+
+        Assert.True(all.Responses.TryTake(4 * MiB));
+        Assert.False(all.Responses.TryTake(1));
+        Assert.True(all.Requests.TryTake(8 * MiB));
+    }
+
+    [Fact]
+    public async Task A_request_that_waits_for_the_pool_continues_when_data_is_freed()
+    {
+        var (settings, account) = Node(512);
+        var (all, claim) = (settings.Memory.Total!, account.OpenDefault());
+        var ofSpace = new ByteBudget(32 * MiB, all.Responses);
+        claim.Hold(new(220 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
+        Assert.True(all.Requests.TryTake(16 * MiB));
+        var waiting = ofSpace.TakeAsync(20 * MiB, TimeSpan.FromMinutes(1), default).AsTask();
+        Assert.False(waiting.IsCompleted);
+
+        claim.Hold(new(100 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
+
+        Assert.True(await waiting);
+        Assert.Equal(36 * MiB, account.Figures.Buffers);
+        ofSpace.Return(20 * MiB);
+        Assert.Equal(16 * MiB, account.Figures.Buffers);
+    }
+
+    [Fact]
+    public void A_single_space_gets_less_than_its_quota_only_if_its_keys_need_more_memory()
+    {
+        var claim = Node(512).Account.OpenDefault();
+        MemoryGrant Hold(long needed) =>
+            claim.Hold(new(100 * MiB) { NeededData = needed * MiB, IsInSync = true }, 150 * MiB, hasServed: true);
+
+        Assert.Null(Hold(125).Allowed);
+        Assert.Equal(102 * MiB, Hold(250).Allowed);
+    }
+
+    [Fact]
+    public void Above_the_total_the_history_and_the_results_give_way()
+    {
+        var (settings, account) = Node(512);
+        var claim = account.OpenDefault();
+        var use = new MemoryUse(150 * MiB, 20 * MiB) { Compactable = 20 * MiB, IsInSync = true };
+        Assert.True(claim.Hold(use, 150 * MiB, hasServed: true) is { IsShort: false, HasExcessHistory: false });
+
+        settings.Memory.Total!.Pool.Budget.Add(150 * MiB);
+
+        Assert.True(claim.Hold(use, 150 * MiB, hasServed: true) is { IsShort: true, HasExcessHistory: true });
+    }
+
+    // Each space writes a little at a time, as between two ticks, until it is refused or must wait.
+    private static void Grow(MemoryClaim claim, double overhead, long step)
+    {
+        for (var data = claim.Use.Data; ; data += Math.Min(step, MiB))
+        {
+            var held = (long)(data * overhead);
+            var use = new MemoryUse(data, Log: MiB / 2) { HeldData = held, NeededData = held, IsInSync = true };
+            var grant = claim.Hold(use, long.MaxValue / 4, hasServed: true);
+            if (grant.HasExcessHistory || data + MiB > (grant.Allowed ?? grant.Quota)) return;
+        }
+    }
+
+    private static (NodeSettings Settings, MemoryAccount Account) Node(int limit)
+    {
+        var settings = NodeSettings.LoadOn(64 * 1024 * MiB, NodeSettings.Parse($$"""
+            recoverkv { node = a, members = ["a@127.0.0.1:1"], data = a, memory-limit = {{limit}}MiB }
+            """));
+        return (settings, settings.NewAccount(settings.Memory.Heap));
+    }
+}
