@@ -112,6 +112,9 @@ public sealed partial record NodeSettings
     /// <summary>When checkpoints are made.</summary>
     public required CheckpointSettings Checkpoint { get; init; }
 
+    /// <summary>The time between two scans of a replica's files for damage.</summary>
+    internal TimeSpan ScanInterval { get; private init; }
+
     /// <summary>How much data it may have.</summary>
     public required QuotaSettings Quota { get; init; }
 
@@ -273,6 +276,7 @@ public sealed partial record NodeSettings
             Checkpoint = new CheckpointSettings(
                 read.Int("checkpoint.writes", 1000, 1_000_000_000),
                 read.Size("checkpoint.bytes", 1024 * 1024, 1024L * 1024 * 1024 * 1024)),
+            ScanInterval = read.Duration("scan-interval", mostHours: 720),
             AkkaOverrides = config.HasPath("akka") ? config.GetValue("akka").AtKey("akka") : Config.Empty,
             Warnings = read.Warnings,
         };

@@ -100,6 +100,8 @@ internal static class LogEvents
     public static readonly LogEventType DiskSpaceUnknown = new(4004, nameof(DiskSpaceUnknown), Warning);
     public static readonly LogEventType DiskReadFailed = new(4005, nameof(DiskReadFailed), Warning);
     public static readonly LogEventType ClusterIdWriteFailed = new(4006, nameof(ClusterIdWriteFailed), Warning);
+    public static readonly LogEventType DiskScanFailed = new(4007, nameof(DiskScanFailed), Warning);
+    public static readonly LogEventType IdentityDamaged = new(4008, nameof(IdentityDamaged), Warning);
     public static readonly LogEventType JournalWriteDelayed = new(4100, nameof(JournalWriteDelayed), Warning);
     public static readonly LogEventType JournalWriteResumed = new(4101, nameof(JournalWriteResumed), Warning);
     public static readonly LogEventType JournalWriteFailed = new(4102, nameof(JournalWriteFailed), Error);
@@ -109,6 +111,9 @@ internal static class LogEvents
     public static readonly LogEventType WalCopyFailed = new(4106, nameof(WalCopyFailed), Warning);
     public static readonly LogEventType DiskSlow = new(4107, nameof(DiskSlow), Warning);
     public static readonly LogEventType DiskRecovered = new(4108, nameof(DiskRecovered), Warning);
+    public static readonly LogEventType JournalDamaged = new(4109, nameof(JournalDamaged), Warning);
+    public static readonly LogEventType JournalRewritten = new(4110, nameof(JournalRewritten), Warning);
+    public static readonly LogEventType JournalRewriteFailed = new(4111, nameof(JournalRewriteFailed), Warning);
     public static readonly LogEventType CheckpointWritten = new(4200, nameof(CheckpointWritten), Information);
     public static readonly LogEventType CheckpointLoaded = new(4201, nameof(CheckpointLoaded), Information);
     public static readonly LogEventType CheckpointFailed = new(4202, nameof(CheckpointFailed), Warning);

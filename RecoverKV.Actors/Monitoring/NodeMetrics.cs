@@ -25,6 +25,7 @@ internal sealed class NodeMetrics : Setup
     private readonly ConcurrentDictionary<string, PeerMetrics> _peers = [];
     private long _elections;
     private long _sequencerChanges;
+    private long _scannedAt = Stopwatch.GetTimestamp();
 
     /// <param name="meter">Gets the instruments. Without one, only the node's status shows the counts.</param>
     public NodeMetrics(Meter? meter = null)
@@ -69,6 +70,9 @@ internal sealed class NodeMetrics : Setup
     public long Connections => Fronts.Sum(ConnectionsOf);
 
     public long SequencerChanges => Volatile.Read(ref _sequencerChanges);
+
+    /// <summary>The time since a scan last found the replica's files intact, or else since the start.</summary>
+    public TimeSpan ScanAge => Stopwatch.GetElapsedTime(Volatile.Read(ref _scannedAt));
 
     public DurationCounts JournalSyncs { get; } = new();
 
@@ -116,6 +120,9 @@ internal sealed class NodeMetrics : Setup
         JournalSyncs.Record(duration);
         _journalSyncs?.Record(duration.TotalSeconds);
     }
+
+    /// <summary>A scan has found the replica's files intact.</summary>
+    public void Scanned() => Volatile.Write(ref _scannedAt, Stopwatch.GetTimestamp());
 
     /// <summary>The sequencer has sent a batch of this many writes.</summary>
     public void BatchSent(int requests) => _batchSizes?.Record(requests);

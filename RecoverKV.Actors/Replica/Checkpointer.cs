@@ -67,6 +67,9 @@ internal sealed class Checkpointer(
 
     // The existing checkpoint is damaged; the checkpoint in progress replaces a damaged one.
     private bool _isDamaged, _isAnew;
+
+    // Until a checkpoint that began after the damage was found is durable.
+    private bool _isJournalDamaged;
     private TimeSpan _notBefore = TimeSpan.MinValue;
     private Uid _lastUid = last;
     private long _lastBytes;
@@ -92,6 +95,9 @@ internal sealed class Checkpointer(
     /// <summary>Whether the archiver is reading the checkpoint. That postpones routine checkpoints as a peer's transfer
     /// does, but not one that a client asks for.</summary>
     public bool IsHeldForArchive { get; set; }
+
+    /// <summary>Replaces a damaged journal with the events that a new checkpoint needs.</summary>
+    public Action<LogBase>? RewriteJournal { get; init; }
 
     /// <summary>Whether no checkpoint is in progress or asked for.</summary>
     public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
@@ -244,7 +250,8 @@ internal sealed class Checkpointer(
         && _stopAction is null && _waiting.Count == 0
         && (_asking.Count == 0 || core.RepairSource.IsCheckpointBusy(now));
 
-    private bool IsOverdue => _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
+    // The rewrite of a damaged journal copies what is written during the checkpoint, while new writes wait.
+    private bool IsOverdue => _isJournalDamaged || _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
 
     /// <summary>The existing checkpoint cannot be read. The next one is written from memory to a new file.</summary>
     public void IsDamaged(Exception cause)
@@ -255,6 +262,15 @@ internal sealed class Checkpointer(
         log.Write(LogEvents.CheckpointDamaged, Trouble);
     }
 
+    /// <summary>The journal cannot be replayed. A new checkpoint from memory makes its events unnecessary.</summary>
+    public void JournalIsDamaged(Exception cause)
+    {
+        if (_isJournalDamaged) return;
+        _isJournalDamaged = _isDamaged = true;
+        Trouble = $"the journal is damaged and is being replaced by a checkpoint: {cause.OneLine()}";
+        log.Write(LogEvents.JournalDamaged, Trouble);
+    }
+
     /// <summary>The checkpoint is durable.</summary>
     public void Done(TimeSpan now, CheckpointWriter.Done done)
     {
@@ -263,6 +279,8 @@ internal sealed class Checkpointer(
             $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes >> 20} MiB",
             ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
         core.Checkpoints.Saved(_current!);
+        if (_isJournalDamaged && !_isDamaged) RewriteJournal?.Invoke(done.Head.Base);
+        _isJournalDamaged &= _isDamaged;
         _savedAt = Stopwatch.GetTimestamp();
         _shrink.Done(done.Bytes);
         (_current, _isAnew) = (null, false);
@@ -320,6 +338,8 @@ internal sealed class Checkpointer(
     private void Begin(bool shrinks = false)
     {
         if (_isDamaged || shrinks) core.Checkpoints.Abandon();
+        // A replay reads the events of the entries that are in memory.
+        if (_isJournalDamaged) core.Entries.Evict(core.Applied, 0);
         _current = core.Checkpoints.Begin();
         if (_current is null)
         {
@@ -328,6 +348,7 @@ internal sealed class Checkpointer(
             return;
         }
 
+        if (_isJournalDamaged) _current = _current with { Base = _current.Base.Cut(0) };
         _waiting.AddRange(_asking);
         _asking.Clear();
         (_currentBytes, _inFlight, _hasKeptEntries) = (core.State.AppliedBytes, 1, !core.IsDiskFull);

@@ -7,6 +7,7 @@ using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Scan;
 using RecoverKV.Actors.Timers;
 using RecoverKV.Client.Contracts;
 
@@ -203,6 +204,12 @@ internal sealed partial class ReplicaActor
                 break;
             case DiskReads.Result result:
                 if (_reads.Take(Now, result) is { } damage) _checkpoints.IsDamaged(damage);
+                break;
+            case DiskScan.Damage found:
+                // A replica that has withdrawn writes no checkpoint, and has reported its loss.
+                if (_core.HasLostData) break;
+                if (found.IsOfJournal) _checkpoints.JournalIsDamaged(found.Cause);
+                else _checkpoints.IsDamaged(found.Cause);
                 break;
             case ArchiveFeed.Request request:
                 _archive?.Handle(Now, request, Sender);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -23,6 +24,7 @@ namespace RecoverKV.Actors.Replica;
 /// meanwhile makes the next, and reads never wait for the disk. A failed or rejected write stops the actor; its
 /// supervisor starts it anew from what the disk has. While the node leads, a <see cref="SequencerActor"/> is its child.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "An actor ends in PostStop.")]
 internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 {
     /// <summary>Where messages for it go on every node: to its supervisor, which passes them on. Akka.Remote remembers
@@ -61,6 +63,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly NodeHost _host = NodeHost.Of(Context.System);
     private readonly ClockWatch _clocks = new(TimeProvider.System, ClockWatch.SinceBoot);
+    private readonly CancellationTokenSource _stopped = new();
     private readonly ClientLoad _load = new();
     private readonly FrontInbox _inbox = new(Context.System, Context.Self);
     private readonly Dictionary<NodeId, PeerFront> _fronts = [];
@@ -185,7 +188,13 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host);
         _checkpoints = new Checkpointer(
             _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
-            restored?.Keys ?? 0);
+            restored?.Keys ?? 0)
+        {
+            RewriteJournal = from => Journal.Tell(new ReplicaJournal.Rewrite(PersistenceId, from)),
+        };
+        var metrics = NodeMetrics.Of(Context.System);
+        _ = new DiskScanner(_folder, _settings.ScanInterval, _storeWriter, Journal, metrics, _log)
+            .RunAsync(_stopped.Token);
         var quota = _settings.Quota;
         var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { Shared = _host.Space.Volume };
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, _host.Runtime, Self, _log);
@@ -232,6 +241,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     protected override void PostStop()
     {
         _folder.SilentSince = Now;
+        _stopped.Cancel();
         _owner.Progress.Stopped();
         _inbox.Close(_core);
         _callers.EndWatches(_gateway);

@@ -578,8 +578,12 @@ internal static class HelpTopics
             Reads the whole file, verifies its checksums and prints a summary. Exits with code 3 if the file is damaged
             or incomplete. Does not need a running cluster. A directory from `pool backup` must have a good file for
             each key space.
+
+            In the data directory of a stopped node, it checks the checkpoint and the journal of each key space, and
+            changes nothing. A running node checks its own files.
             """,
-            "recoverkv verify monday.rkv"),
+            "recoverkv verify monday.rkv",
+            "recoverkv verify /var/lib/recoverkv"),
         "restore" => new(
             """
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. The cluster has a

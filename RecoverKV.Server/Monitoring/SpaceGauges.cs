@@ -47,6 +47,9 @@ internal sealed class SpaceGauges
         OfNode("disk.used", "The size of the files of the node's key spaces.", host => host.Disk.Used);
         OfNode("disk.limit", "The size at which they cannot grow.", host => host.Disk.Used + host.Disk.Free);
         OfNode("disk.kept", "The size of the deleted spaces that the node keeps.", host => host.Kept.Bytes);
+        meter.CreateObservableGauge(
+            "recoverkv.scan.age", () => spaces.Host.All.Max(space => space.Store.Metrics.ScanAge.TotalSeconds), "s",
+            "The time since a scan found a replica's files intact, for the replica that has waited longest.");
 
         void OfNode(string name, string help, Func<SpaceHost, double> read) => meter.CreateObservableGauge(
             $"recoverkv.node.{name}",

@@ -408,6 +408,22 @@ tests:
         exp_samples:
           - { labels: '{alertname="RecoverKVCertificateExpiring"}', value: 1 }
 
+  - name: the last complete scan becomes a day old in minute 5
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x6
+      - series: recoverkv_scan_age_seconds{job="recoverkv", instance="a"}
+        values: 86130+60x6
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVScanOverdue"}', value: 1 }
+
   - name: the bucket is down from minute 10 to minute 30, and the archive has a hole afterwards
     interval: 1m
     input_series:

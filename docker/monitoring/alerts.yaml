@@ -191,6 +191,14 @@ groups:
           action: Delete keys, free disk space or raise the quota. `recoverkv status` says which quota is used up.
           runbook: docs/operate/capacity.md#quotas
 
+      - alert: RecoverKVScanOverdue
+        expr: recoverkv_scan_age_seconds > 86400
+        labels: { severity: warning }
+        annotations:
+          summary: No scan has found the files of {{ $labels.instance }} intact for a day.
+          action: Look in the node's log for damage that it cannot repair, and check its disk.
+          runbook: docs/operate/recovery.md#the-scan-for-damage
+
       - alert: RecoverKVCertificateExpiring
         expr: recoverkv_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

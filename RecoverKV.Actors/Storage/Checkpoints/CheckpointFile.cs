@@ -79,6 +79,9 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>The path of the file.</summary>
     public string Path { get; }
 
+    /// <summary>Whether a checkpoint has begun and is not committed.</summary>
+    public bool IsInTransaction => raw.sqlite3_get_autocommit(_connection.Handle) == 0;
+
     /// <summary>Opens the file for writing, and creates it if necessary.</summary>
     /// <exception cref="SqliteException">The file cannot be opened or created.</exception>
     public static CheckpointFile Open(string path)
@@ -354,7 +357,7 @@ internal sealed class CheckpointFile : IDisposable
         try
         {
             // Roll back any open transaction, and let SQLite sync the pages that closing copies into the file.
-            if (raw.sqlite3_get_autocommit(_connection.Handle) == 0) JournalFile.Execute(_connection, "ROLLBACK");
+            if (IsInTransaction) JournalFile.Execute(_connection, "ROLLBACK");
             JournalFile.Execute(_connection, "PRAGMA synchronous = FULL");
         }
         catch (SqliteException)

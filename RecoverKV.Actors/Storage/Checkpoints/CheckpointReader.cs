@@ -40,7 +40,15 @@ internal static class CheckpointReader
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state, Action<MemoryUse>? loaded = null)
     {
-        using var connection = OpenForReading(path);
+        using var connection = Connect(path, SqliteOpenMode.ReadWrite);
+        return LoadWithoutHistory(connection, state, loaded);
+    }
+
+    /// <summary>The same on an open connection.</summary>
+    public static CheckpointHead? LoadWithoutHistory(
+        SqliteConnection connection, KeyValueState state, Action<MemoryUse>? loaded)
+    {
+        CheckFormat(connection);
         if (CheckpointHead.Read(connection) is not { Totals: var totals } head) return null;
         // A negative value means that the log has yet to decide where key history begins.
         var compacted = totals.Compacted < 0 ? -totals.Revision : totals.Revision;
@@ -111,13 +119,20 @@ internal static class CheckpointReader
         using var connection = OpenForReading(path);
         using var transaction = connection.BeginTransaction(deferred: true);
         if (CheckpointHead.Read(connection) is not { } head || at is not null && head.Base.Applied != at) yield break;
+        foreach (var chunk in Parts(connection, head, after, maxBytes, inRows)) yield return (head.Base.Applied, chunk);
+    }
+
+    /// <summary>The same within a transaction that has read the head.</summary>
+    public static IEnumerable<StateChunk> Parts(
+        SqliteConnection connection, CheckpointHead head, StateCursor? after, long maxBytes, bool inRows)
+    {
         inRows &= maxBytes >= 2 * CheckpointFile.PageBytes
             && CheckpointFile.FormatOf(connection) >= CheckpointFile.FirstWithBlocks;
         do
         {
             var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
             after = Fill(connection, part, after is not null, inRows, ref cursor, maxBytes) ? null : cursor;
-            yield return (head.Base.Applied, new StateChunk(part, after, head.Totals));
+            yield return new StateChunk(part, after, head.Totals);
         }
         while (after is not null);
     }
@@ -291,18 +306,24 @@ internal static class CheckpointReader
     internal static SqliteConnection Connect(string path, SqliteOpenMode mode) =>
         JournalFile.Connect(path, mode, pooling: false);
 
+    /// <exception cref="FormatException">The file is empty, or has an unknown format.</exception>
+    internal static void CheckFormat(SqliteConnection connection)
+    {
+        if (JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master") is 0L)
+            throw new FormatException("it is empty");
+        if (CheckpointFile.FormatOf(connection) is var format
+            and (< CheckpointFile.OldestFormat or > CheckpointFile.Format))
+            throw new UnknownFormatException(
+                $"it has format version {format}, but this version of RecoverKV reads "
+                + $"{CheckpointFile.OldestFormat} to {CheckpointFile.Format}");
+    }
+
     internal static SqliteConnection OpenForReading(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWrite)
     {
         var connection = Connect(path, mode);
         try
         {
-            if (JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master") is 0L)
-                throw new FormatException("it is empty");
-            if (CheckpointFile.FormatOf(connection) is var format
-                and (< CheckpointFile.OldestFormat or > CheckpointFile.Format))
-                throw new UnknownFormatException(
-                    $"it has format version {format}, but this version of RecoverKV reads "
-                    + $"{CheckpointFile.OldestFormat} to {CheckpointFile.Format}");
+            CheckFormat(connection);
             return connection;
         }
         catch

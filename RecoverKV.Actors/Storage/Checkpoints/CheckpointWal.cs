@@ -34,7 +34,8 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         log.Guard(() => log._log.Finish(isThrottled: false));
     }
 
-    private static void SkipCopyOnClose(SqliteConnection connection) =>
+    /// <summary>Keeps the connection from copying and deleting the log if it is the last one to close.</summary>
+    public static void SkipCopyOnClose(SqliteConnection connection) =>
         raw.sqlite3_db_config(connection.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
 
     // After a failed sync, pages of the log or of the file may never reach the disk. The next connection must validate

@@ -7,6 +7,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Scan;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -106,24 +107,20 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// </summary>
     public sealed record Installed(Exception? Failure);
 
+    /// <summary>Run the next step of a pass, which thus never overlaps a commit or the replacement of the file. The
+    /// replica gets any <see cref="DiskScan.Damage"/>. The response is <see cref="Scanned"/> or a failure.</summary>
+    public sealed record Scan(DiskScan Pass);
+
+    /// <summary>The step has run. <c>IsIntact</c> means that the pass is complete and has found nothing.</summary>
+    public sealed record Scanned(bool HasMore, bool IsIntact, TimeSpan Took);
+
     /// <summary>Creates the writer of the named replica's checkpoint file. The setup, if any, gets a received state for
     /// the replica's next start.</summary>
     public CheckpointWriter(string path, string replica, CheckpointSetup? setup = null)
     {
         (_path, _replica, _setup) = (path, replica, setup);
-        Receive<MoveLog>(_ =>
-        {
-            if (!_isDamaged && File.Exists(_path) && CheckpointWal.LengthOf(_path) > 0
-                && Attempt(() => (_file ??= CheckpointFile.Open(_path)).Sync(), Abandon) is { } failure)
-            {
-                _isDamaged = NeedsNewFile(failure);
-                Context.GetLogger().Write(
-                    LogEvents.WalCopyFailed, $"Cannot copy the write-ahead log into {_path}: {failure.OneLine()}",
-                    ("path", _path));
-            }
-
-            Lock();
-        });
+        Receive<MoveLog>(_ => MoveLogAndLock());
+        Receive<Scan>(scan => Sender.Tell(Step(scan.Pass)));
         Receive<Begin>(begin => Work(() =>
         {
             _isDamaged |= begin.IsAnew;
@@ -165,6 +162,32 @@ internal sealed class CheckpointWriter : ReceiveActor
     private string IncomingPath => _path + CheckpointFile.Incoming;
 
     private string AnewPath => _path + CheckpointFile.Anew;
+
+    private void MoveLogAndLock()
+    {
+        if (!_isDamaged && File.Exists(_path) && CheckpointWal.LengthOf(_path) > 0
+            && Attempt(() => (_file ??= CheckpointFile.Open(_path)).Sync(), Abandon) is { } failure)
+        {
+            _isDamaged = NeedsNewFile(failure);
+            Context.GetLogger().Write(
+                LogEvents.WalCopyFailed, $"Cannot copy the write-ahead log into {_path}: {failure.OneLine()}",
+                ("path", _path));
+        }
+
+        Lock();
+    }
+
+    private object Step(DiskScan pass)
+    {
+        var (begun, hasMore) = (Stopwatch.GetTimestamp(), false);
+        // A pass cannot check the frames of a write-ahead log.
+        if (!pass.HasBegun && _file is not { IsInTransaction: true }) MoveLogAndLock();
+        if (!_isDamaged && Attempt(() => hasMore = pass.Step(), static () => { }) is { } failure)
+            return new Status.Failure(failure);
+        var damage = _isDamaged ? new DiskScan.Damage(_path, new IOException("a write to it has failed")) : pass.Found;
+        if (damage is not null) Context.Parent.Tell(damage);
+        return new Scanned(hasMore, IsIntact: !hasMore && damage is null, Stopwatch.GetElapsedTime(begun));
+    }
 
     // The file may have been deleted or replaced. An incremental checkpoint would then be incomplete, and truncating
     // the journal would lose data.

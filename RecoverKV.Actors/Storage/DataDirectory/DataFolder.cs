@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.Scan;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -58,8 +59,11 @@ public sealed class DataFolder : IDisposable
         get => _cluster;
         set
         {
-            DurableFiles.Write(IdentityFile, new Identity(Member, value, HasSmallLimits).Text);
-            _cluster = value;
+            lock (_using)
+            {
+                DurableFiles.Write(IdentityFile, new Identity(Member, value, HasSmallLimits).Text);
+                _cluster = value;
+            }
         }
     }
 
@@ -224,8 +228,21 @@ public sealed class DataFolder : IDisposable
     /// <summary>Records on disk that this new directory joins a cluster with the small limits.</summary>
     internal void KeepSmallLimits()
     {
-        DurableFiles.Write(IdentityFile, new Identity(Member, _cluster, HasSmallLimits: true).Text);
-        _hasSmallLimits = true;
+        lock (_using)
+        {
+            DurableFiles.Write(IdentityFile, new Identity(Member, _cluster, HasSmallLimits: true).Text);
+            _hasSmallLimits = true;
+        }
+    }
+
+    /// <summary>Rewrites the identity file if it is damaged, and then returns its path. Call it in
+    /// <see cref="Use"/>.</summary>
+    internal string? RepairIdentity()
+    {
+        using (var file = File.OpenHandle(IdentityFile)) RawFile.Uncache((int)file.DangerousGetHandle(), 0, 0);
+        if (Identity.Parse(File.ReadAllText(IdentityFile)) == Owner) return null;
+        DurableFiles.Write(IdentityFile, Owner.Text);
+        return IdentityFile;
     }
 
     /// <summary>Releases the directory. The journal must not be in use.</summary>

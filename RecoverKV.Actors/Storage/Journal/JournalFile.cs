@@ -44,6 +44,7 @@ public static class JournalFile
     // The offsets of the write and read versions in SQLite's header. Version 2 means WAL mode. Version 1 means no WAL,
     // as in copies made by some tools.
     private const int WriteVersion = 18, ReadVersion = 19;
+    internal const int HeaderBytes = ReadVersion + 1;
 
     // On macOS, SQLite flushes the drive's cache only with these. They have no effect on other systems.
     private const string FullSync = "PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON";
@@ -235,19 +236,18 @@ public static class JournalFile
             if (Scalar(connection, "PRAGMA journal_mode = WAL") is not "wal")
                 throw Damaged(path, "write-ahead logging cannot be enabled", null);
             if (new FileInfo(path).Length <= fullCheckLimit) CheckWhole(path, connection);
-
-            // Queried separately, MIN and MAX each take a single index lookup.
-            foreach (var end in new[] { "MIN", "MAX" })
-            {
-                if (Scalar(connection, $"SELECT {end}(persistence_id) FROM journal") is string found
-                    && found != persistenceId)
-                    throw new NodeFailedException(
-                        $"{path} does not belong to the replica named in the identity file. {HowToStartOver(path)}");
-            }
-
+            if (HasOtherReplica(connection, persistenceId))
+                throw new NodeFailedException(
+                    $"{path} does not belong to the replica named in the identity file. {HowToStartOver(path)}");
             return true;
         }, keepOpen: true);
     }
+
+    // Queried separately, MIN and MAX each take a single index lookup.
+    internal static bool HasOtherReplica(SqliteConnection connection, string persistenceId) => Array.Exists(
+        ["MIN", "MAX"],
+        end => Scalar(connection, $"SELECT {end}(persistence_id) FROM journal") is string found
+            && found != persistenceId);
 
     /// <summary>
     /// Describes damage that SQLite would accept: an empty file, or an unknown write version, which makes every write
@@ -258,15 +258,19 @@ public static class JournalFile
     {
         // Check before opening: a pipe also has length 0, and opening it would block until it has a writer.
         if (new FileInfo(path).Length == 0) return "it is empty";
-        Span<byte> header = stackalloc byte[ReadVersion + 1];
+        Span<byte> header = stackalloc byte[HeaderBytes];
         using var file = new FileStream(UnlockedFile.Open(path, FileAccess.Read), FileAccess.Read);
         return file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length
-            && (header[WriteVersion] != header[ReadVersion] || header[WriteVersion] is not (1 or 2))
-                ? $"its header has invalid format versions ({header[WriteVersion]} and {header[ReadVersion]})"
-                : null;
+            ? WrongHeader(header)
+            : null;
     }
 
-    private static void CheckWhole(string path, SqliteConnection connection)
+    internal static string? WrongHeader(ReadOnlySpan<byte> header) =>
+        header[WriteVersion] != header[ReadVersion] || header[WriteVersion] is not (1 or 2)
+            ? $"its header has invalid format versions ({header[WriteVersion]} and {header[ReadVersion]})"
+            : null;
+
+    internal static void CheckWhole(string path, SqliteConnection connection)
     {
         var result = Scalar(connection, "PRAGMA quick_check(1)") as string ?? "the integrity check gave no result";
         // SQLite reports unreadable pages this way. Code 11 means corruption, and other codes may be transient.

@@ -1,8 +1,10 @@
 using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Common;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Storage.Journal;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -108,10 +110,57 @@ internal sealed class JournalTable : IDisposable
     /// <summary>Copies the whole write-ahead log synchronously, so that later writes reuse its space.</summary>
     public void MoveWholeLog() => _log?.RunWhole();
 
-    /// <summary>The number of the last event; 0 if there is none.</summary>
-    public long Highest(string persistenceId)
+    /// <inheritdoc cref="WriteAheadLog.Restart"/>
+    public void RestartLog() => _log?.Restart();
+
+    /// <summary>
+    /// Replaces every page of a damaged journal in one transaction. It reads only the events that a replay needs, and
+    /// does not depend on the structure of the rest. The file keeps its name and its other connections.
+    /// </summary>
+    /// <param name="path">The file.</param>
+    /// <param name="persistenceId">The replica's name in the journal.</param>
+    /// <param name="from">The log as of a durable checkpoint that keeps no entries for peers.</param>
+    /// <param name="last">The number of the last event.</param>
+    /// <exception cref="FormatException">A needed event is damaged. Nothing has changed.</exception>
+    public void Rewrite(string path, string persistenceId, LogBase from, long last)
     {
-        using var command = _connection.CreateCommand();
+        var temporary = path + CheckpointFile.Anew;
+        try
+        {
+            JournalFile.Create(temporary);
+            using var copy = new JournalTable(JournalFile.ConnectForWriting(
+                temporary, Durability.Os, "PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF"));
+            void Add(Row row) =>
+                copy.Append([new Persistent(row.Fact, row.Number, persistenceId, "", false, null, row.Writer)]);
+
+            // Only the number of this event matters (R11), so the checkpoint's promise takes its place.
+            if (from.FirstFact < from.ReplayFrom) Add(new Row(from.FirstFact, from.Promised, $"{Guid.NewGuid()}"));
+            var order = new EventOrder(from.ReplayFrom - 1);
+            foreach (var row in last < from.ReplayFrom ? [] : Read(persistenceId, from.ReplayFrom, last))
+            {
+                order.Add(row);
+                Add(row);
+            }
+
+            order.End(last);
+            copy.RecordTruncation(persistenceId, from.FirstFact, from.Compacted.Value);
+            copy._connection.BackupDatabase(_connection);
+        }
+        finally
+        {
+            JournalFile.Delete(temporary);
+        }
+
+        RestartLog();
+    }
+
+    /// <summary>The number of the last event; 0 if there is none.</summary>
+    public long Highest(string persistenceId) => Highest(_connection, persistenceId);
+
+    /// <inheritdoc cref="Highest(string)"/>
+    public static long Highest(SqliteConnection connection, string persistenceId)
+    {
+        using var command = connection.CreateCommand();
         command.CommandText = "SELECT COALESCE(MAX(sequence_number), 0) FROM journal WHERE persistence_id = $id";
         command.Parameters.AddWithValue("$id", persistenceId);
         return (long)command.ExecuteScalar()!;
@@ -119,9 +168,13 @@ internal sealed class JournalTable : IDisposable
 
     /// <summary>The events with numbers from <paramref name="first"/> to <paramref name="last"/>, in order.</summary>
     /// <exception cref="FormatException">An event is damaged.</exception>
-    public IEnumerable<Row> Read(string persistenceId, long first, long last)
+    public IEnumerable<Row> Read(string persistenceId, long first, long last) =>
+        Read(_connection, persistenceId, first, last);
+
+    /// <inheritdoc cref="Read(string, long, long)"/>
+    public static IEnumerable<Row> Read(SqliteConnection connection, string persistenceId, long first, long last)
     {
-        using var command = _connection.CreateCommand();
+        using var command = connection.CreateCommand();
         command.CommandText = """
             SELECT sequence_number, manifest, message, writer_uuid FROM journal
             WHERE persistence_id = $id AND sequence_number BETWEEN $first AND $last AND deleted = 0
@@ -138,13 +191,33 @@ internal sealed class JournalTable : IDisposable
         }
     }
 
+    /// <summary>Checks that the index leads to the right rows, because another event has a valid checksum too.
+    /// </summary>
+    /// <exception cref="FormatException">It does not.</exception>
+    public static void CheckIndex(SqliteConnection connection, string persistenceId, long first, long last)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = """
+            SELECT entry.sequence_number FROM journal entry CROSS JOIN journal event ON event.ordering = entry.ordering
+            WHERE entry.persistence_id = $id AND entry.sequence_number BETWEEN $first AND $last
+              AND event.sequence_number IS NOT entry.sequence_number
+            """;
+        command.Parameters.AddWithValue("$id", persistenceId);
+        command.Parameters.AddWithValue("$first", first);
+        command.Parameters.AddWithValue("$last", last);
+        if (command.ExecuteScalar() is long number) throw new FormatException($"event {number} has a wrong number");
+    }
+
     /// <summary>
     /// R10: the recorded truncation point, or (1, 0) if there is none. Facts below <c>Before</c> may have been deleted.
     /// A start therefore requires a checkpoint that needs none of them and covers all entries up to the uid <c>To</c>.
     /// </summary>
-    public (long Before, long To) TruncationPoint(string persistenceId)
+    public (long Before, long To) TruncationPoint(string persistenceId) => TruncationPoint(_connection, persistenceId);
+
+    /// <inheritdoc cref="TruncationPoint(string)"/>
+    public static (long Before, long To) TruncationPoint(SqliteConnection connection, string persistenceId)
     {
-        using var command = _connection.CreateCommand();
+        using var command = connection.CreateCommand();
         command.CommandText = "SELECT COUNT(*) FROM sqlite_master WHERE name = 'forgotten'";
         if (command.ExecuteScalar() is 0L) return (1, 0);
         command.CommandText = "SELECT before, uid FROM forgotten WHERE persistence_id = $id";

@@ -10,6 +10,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage.Journal;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
@@ -27,6 +28,7 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
     /// <param name="report">Receives the errors of copying the write-ahead log.</param>
     public JournalTable OpenTable(bool hadIoError, Action<SqliteException> report)
     {
+        JournalFile.Delete(path + CheckpointFile.Anew);
         var connection = Connect();
         // A log from a run with a higher limit would keep its length.
         if (walQuota < WriteAheadLog.MaxBytes)
@@ -80,6 +82,23 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     /// </summary>
     public sealed record Truncate(string PersistenceId, long Before, long To, long Next);
 
+    /// <summary>Replace the damaged contents with the events that a durable checkpoint needs. The checkpoint must keep
+    /// no entries for peers.</summary>
+    public sealed record Rewrite(string PersistenceId, LogBase From);
+
+    /// <summary>Copy the write-ahead log into the file, and begin a new one. See <see cref="WriteAheadLog.Restart"/>.
+    /// </summary>
+    public sealed class RestartLog
+    {
+        public static readonly RestartLog Instance = new();
+    }
+
+    /// <summary>The response to <see cref="RestartLog"/>, with the number of the last event.</summary>
+    public sealed record LogRestarted(long Durable, TimeSpan Took);
+
+    // The number of the last event that was written or replayed.
+    private long _last;
+
     // The pending truncation. It runs in steps, so that no write waits for long.
     private Truncate? _truncate;
     private bool _isTruncateRecorded;
@@ -119,6 +138,15 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             case TruncateStep:
                 TruncateSome();
                 return true;
+            case RestartLog:
+                var begun = Stopwatch.GetTimestamp();
+                // The scan that follows finds damage, and the next write reports any other failure.
+                if (_held is null) TryDamaged(table => table.RestartLog());
+                Sender.Tell(new LogRestarted(_last, Stopwatch.GetElapsedTime(begun)));
+                return true;
+            case Rewrite rewrite:
+                RewriteFile(rewrite);
+                return true;
             case ReplayMessages request:
                 ReplayTo(request);
                 return true;
@@ -152,7 +180,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private void Write(WriteMessages request)
     {
         var (bytes, begun) = (0L, Stopwatch.GetTimestamp());
-        var failure = Try(table => bytes = table.Append(Events(request)));
+        var events = Events(request);
+        var failure = Try(table => bytes = table.Append(events));
+        if (failure is null && events is [.., var last]) _last = last.SequenceNr;
         if (failure is null) _metrics.JournalSynced(begun);
         if (failure is not null && IsRetried(failure))
         {
@@ -204,6 +234,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         }
 
         _replayHeld = false;
+        if (failure is null) _last = highest;
         request.PersistentActor.Tell(
             failure is null ? new RecoverySuccess(highest) : new ReplayMessagesFailure(failure), ActorRefs.NoSender);
     }
@@ -264,6 +295,33 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _table?.MoveLog();
     }
 
+    private void RewriteFile(Rewrite rewrite)
+    {
+        var path = _setup.Path;
+        if (TryDamaged(table => table.Rewrite(path, rewrite.PersistenceId, rewrite.From, _last)) is { } failure)
+            _logger.Write(
+                LogEvents.JournalRewriteFailed, $"Cannot rewrite {path} (will retry): {failure.OneLine()}",
+                ("path", path));
+        else _logger.Write(LogEvents.JournalRewritten, $"{path} has been rewritten", ("path", path));
+    }
+
+    // Damage leaves the connection open, because its cache may have the only intact copy of a page.
+    private Exception? TryDamaged(Action<JournalTable> action)
+    {
+        Exception? damage = null;
+        return Try(table =>
+        {
+            try
+            {
+                action(table);
+            }
+            catch (Exception e) when (JournalFile.IsOfTheDisk(e))
+            {
+                damage = e;
+            }
+        }) ?? damage;
+    }
+
     private void Later(object message, IActorRef sender) =>
         _later = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, message, sender);
 
@@ -313,46 +371,26 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private static IPersistentRepresentation[] Events(WriteMessages request) =>
         [.. request.Messages.OfType<AtomicWrite>().SelectMany(w => (IEnumerable<IPersistentRepresentation>)w.Payload)];
 
-    // Rejects events from a superseded writer, which would mean that two replicas used the journal at once.
     private static long Replay(JournalTable table, ReplayMessages request, ref long sent)
     {
         var (replica, id) = (request.PersistentActor, request.PersistenceId);
         var highest = table.Highest(id);
         var last = Math.Min(request.ToSequenceNr, highest);
-        var earlier = new HashSet<string>();
-        var writer = "";
         var left = request.Max;
         // The first event after a checkpoint must exist. Without a checkpoint, the replica checks the count.
-        var before = request.FromSequenceNr - 1;
+        var order = new EventOrder(request.FromSequenceNr - 1);
         foreach (var row in left == 0 ? [] : table.Read(id, request.FromSequenceNr, last))
         {
-            if (row.Writer != writer)
-            {
-                if (!Guid.TryParse(row.Writer, out _) || row.Writer.Zip(writer).Count(c => c.Item1 != c.Item2) == 1)
-                    throw new FormatException(
-                        $"the writer id of event {row.Number} or of the preceding event is damaged");
-                earlier.Add(writer);
-                writer = row.Writer;
-                if (earlier.Contains(writer))
-                    throw new InvariantViolationException(
-                        $"event {row.Number} was written by an earlier run of the replica than the preceding event");
-            }
-
-            if (before > 0 && row.Number != before + 1)
-                throw new FormatException(
-                    $"event {row.Number} follows event {before}; the events in between are missing");
-            before = row.Number;
+            order.Add(row);
             sent++;
             WaitForReplica(replica, row.Fact);
             replica.Tell(
-                new ReplayedMessage(new Persistent(row.Fact, row.Number, id, "", false, null, writer)),
+                new ReplayedMessage(new Persistent(row.Fact, row.Number, id, "", false, null, row.Writer)),
                 ActorRefs.NoSender);
             if (--left == 0) return highest;
         }
 
-        // A damaged index can hide events.
-        if (left > 0 && before < last)
-            throw new FormatException($"event {last} exists, but no event after {before} can be found");
+        if (left > 0) order.End(last);
         return highest;
     }
 

@@ -100,6 +100,19 @@ internal sealed class WriteAheadLog(
         (_moving, _loggedSince, _logged) = (null, 0, 0);
     }
 
+    /// <summary>
+    /// Leaves no event in the log, unless a reader needs it. After a crash, SQLite drops everything from the first
+    /// damaged frame on, even if a later frame has replaced that one and no query reads it.
+    /// </summary>
+    public void Restart()
+    {
+        // It changes nothing. The first one writes the file's header from the cache, and the second restarts the log.
+        const string Write = "PRAGMA user_version = 0";
+        JournalFile.Execute(writer, Write);
+        RunWhole();
+        if (!_isSuspect) JournalFile.Execute(writer, Write);
+    }
+
     /// <summary>Waits for any background copy and closes its connection.</summary>
     public void Dispose()
     {

@@ -62,15 +62,24 @@ internal static class BackupCommands
     public static Command CreateVerify(Terminal terminal)
     {
         var file = Arguments.Text(
-            "FILE", "The backup file or snapshot of etcd, - for standard input, or a directory from `pool backup`.");
+            "FILE",
+            "A backup file or snapshot of etcd, - for standard input, a directory from `pool backup`, or the data "
+            + "directory of a stopped node.");
         var command = new Command(
-            "verify", "Check the integrity of a backup or snapshot") { file, JsonOutput.NewOption() };
+            "verify", "Check a backup, snapshot or data directory") { file, JsonOutput.NewOption() };
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);
             if (new PoolBackup(name) is { Exists: true } pool)
             {
                 var failures = Run(() => pool.VerifyAll((of, copy) => BackupText.Print(terminal, parsed, of, copy)));
+                return BackupText.ReportUnverified(terminal, parsed, failures);
+            }
+
+            if (name != "-" && new StoppedNode(name) is { Exists: true } node)
+            {
+                var failures = Run(
+                    () => node.Verify(replica => BackupText.Print(terminal, parsed, replica), cancellation));
                 return BackupText.ReportUnverified(terminal, parsed, failures);
             }
 

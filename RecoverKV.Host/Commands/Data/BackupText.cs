@@ -16,6 +16,24 @@ internal static class BackupText
             BackupCommands.WriteFile(json, copy.File, new FileInfo(copy.File).Length, copy.Info);
         });
 
+    public static void Print(Terminal terminal, ParseResult parsed, IntactReplica replica)
+    {
+        var (space, directory, owner, head, events) = replica;
+        var checkpoint = head is null ? "no checkpoint"
+            : $"a checkpoint of {head.Totals.Keys} keys at uid {head.Base.Applied}";
+        var text = $"{directory}: intact, with {checkpoint} and {events} journal events";
+        JsonOutput.Print(terminal, parsed, text, json =>
+        {
+            json.WriteString("space", space);
+            json.WriteString("directory", directory);
+            json.WriteString("node", owner.Member.Node.Name);
+            json.WriteString("store", owner.Cluster);
+            json.WriteNumber("checkpointUid", head?.Base.Applied.Value ?? 0);
+            json.WriteNumber("checkpointKeys", head?.Totals.Keys ?? 0);
+            json.WriteNumber("events", events);
+        });
+    }
+
     public static void Print(
         Terminal terminal, ParseResult parsed, ArchiveCoverage coverage, string? space, Point start, Replay replay)
     {

@@ -23,6 +23,7 @@ public sealed partial class BoundariesSpec
         new("Server/Backups/ArchivedSpaces.cs Server/Backups/PoolBackup.cs Server/Backups/PoolHistory.cs "
             + "Server/Backups/PoolRestore.cs Server/Backups/PurgeGuard.cs",
             "They run outside a node, and find the catalogue in its backup or archive."),
+        new("Server/Backups/StoppedNode.cs", "It runs outside a node, and names the files at the top of a directory."),
     ];
 
     [Fact]

@@ -204,6 +204,7 @@ public class NodeSettingsSpec
         { "quota.disk", "auto", "64MiB", s => s.Quota.Disk ?? long.MaxValue },
         { "checkpoint.writes", "1000000", "1000", s => s.Checkpoint.Writes },
         { "checkpoint.bytes", "256MiB", "1MiB", s => s.Checkpoint.Bytes },
+        { "scan-interval", "1h", "10m", s => s.ScanInterval },
     };
 
     [Theory]

@@ -1,0 +1,115 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.DataDirectory;
+
+namespace RecoverKV.Actors.Storage.Scan;
+
+/// <summary>Reads the data directory of a stopped replica in place, including the write-ahead logs that a crash has
+/// left. It takes no lock, and creates, changes and deletes no file. Not thread-safe.</summary>
+internal sealed class StoppedReplica : IDisposable
+{
+    private readonly Dictionary<string, SqliteConnection> _connections = [];
+    private readonly string _directory;
+
+    /// <exception cref="NodeFailedException">A start would refuse the directory, or discard its data.</exception>
+    public StoppedReplica(string directory)
+    {
+        _directory = Path.GetFullPath(directory);
+        var file = In(Identity.FileName);
+        if (new Retirement(_directory).IsUnfinished)
+            throw new NodeFailedException($"{_directory} is being emptied; the node's next start completes that");
+        if (DataFolder.IsDeleted(file)) throw new NodeFailedException($"{file} is missing");
+        var text = File.ReadAllText(file);
+        Identity = Identity.Parse(text) ?? throw new NodeFailedException(
+            $"{file} {(Identity.IsNewer(text) ? "was written by a newer version of RecoverKV" : "is damaged")}");
+        new DirectoryCheck(_directory, Identity.Member.Node).Run();
+    }
+
+    public Identity Identity { get; }
+
+    private string Replica => Identity.PersistenceIdOf(Identity.Member);
+
+    /// <summary>Checks the checkpoint and the journal, in little memory.</summary>
+    /// <returns>The finished pass.</returns>
+    public DiskScan Scan(CancellationToken cancellation)
+    {
+        var scan = new DiskScan(_directory, Replica, JournalCount.Read(In(JournalCount.Name), Replica) ?? 0, this);
+        while (scan.Step()) cancellation.ThrowIfCancellationRequested();
+        return scan;
+    }
+
+    /// <summary>The memory of the keys and values, as the quota counts it. Only applying the journal tells that, so it
+    /// loads the state, without the checkpoint's key history.</summary>
+    /// <param name="maxBytes">It stops when the state takes more, and returns the size at that point.</param>
+    public long Measure(long maxBytes)
+    {
+        var (state, store) = (new KeyValueState(), In(CheckpointFile.Name));
+        try
+        {
+            var head = File.Exists(store) ? CheckpointReader.LoadWithoutHistory(Connect(store), state, Limit) : null;
+            var options = new ProtocolOptions
+            {
+                Self = Identity.Member,
+                Nodes = [Identity.Member.Node],
+                Run = 1,
+                Seed = 0,
+            };
+            var core = new ReplicaCore(options, head?.Base ?? LogBase.None, state);
+            var journal = Connect(In(JournalFile.Name));
+            foreach (var row in JournalTable.Read(journal, Replica, core.FactCount + 1, long.MaxValue))
+            {
+                core.Replay(row.Fact);
+                Limit(core.MemoryUse);
+            }
+
+            // The last entries are committed too, although no event says so yet.
+            core.Rescue(core.View);
+        }
+        catch (LimitReachedException)
+        {
+            // A start would have to hold as much.
+        }
+
+        return state.Bytes;
+
+        void Limit(MemoryUse use)
+        {
+            if (use.Stored > maxBytes) throw new LimitReachedException();
+        }
+    }
+
+    /// <summary>The connection to one of its databases, which stays open until disposal.</summary>
+    public SqliteConnection Connect(string file)
+    {
+        if (_connections.TryGetValue(file, out var connection)) return connection;
+        // SQLite would delete the write-ahead log of an empty file.
+        if (new FileInfo(file).Length == 0) throw new FormatException("it is empty");
+        var path = file.Replace(Path.DirectorySeparatorChar, '/').Replace("%", "%25", StringComparison.Ordinal)
+            .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
+        var builder = new SqliteConnectionStringBuilder
+        {
+            // An immutable database ignores its write-ahead log. Any other creates one if there is none.
+            DataSource = $"file://{(path.StartsWith('/') ? "" : "/")}{path}"
+                + (CheckpointWal.LengthOf(file) == 0 ? "?immutable=1" : ""),
+            Mode = SqliteOpenMode.ReadOnly,
+            Pooling = false,
+            Vfs = OperatingSystem.IsWindows() ? "win32-none" : "unix-none",
+        };
+        connection = _connections[file] = new SqliteConnection(builder.ConnectionString);
+        connection.Open();
+        CheckpointWal.SkipCopyOnClose(connection);
+        // In this mode, the index of the log is in memory and not in a file.
+        JournalFile.Execute(connection, "PRAGMA locking_mode = EXCLUSIVE");
+        return connection;
+    }
+
+    public void Dispose()
+    {
+        foreach (var connection in _connections.Values) connection.Dispose();
+    }
+
+    private string In(string name) => Path.Combine(_directory, name);
+
+    private sealed class LimitReachedException : Exception;
+}
