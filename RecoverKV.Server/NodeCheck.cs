@@ -83,12 +83,10 @@ internal sealed class NodeCheck
         CheckRights(data, depth: 0);
         if (isKnown) TryFiles(new DirectoryCheck(data, settings.Self.Node).Run);
         if (Directory.Exists(Path.Combine(data, "spaces"))) CheckRights(Path.Combine(data, "spaces"), depth: 1);
-        // Only loading it would show what it needs: the file also has key history and free pages.
-        if (new FileInfo(Path.Combine(data, CheckpointFile.Name)) is { Exists: true } checkpoint
-            && checkpoint.Length > settings.Quota.Memory)
-            Warnings.Add(
-                $"{checkpoint.FullName} has {checkpoint.Length >> 20}MiB, but the memory quota is "
-                + $"{settings.Quota.Memory >> 20}MiB, so the node may refuse writes or fail to load its data");
+        // A substitute setting or a refused directory would give a wrong result.
+        if (Problems.Count > 0) return;
+        var isRunning = InUse.Exists(address => address.Port == settings.BindPort);
+        await new StoredDataCheck(settings, isRunning, Warnings.Add, Report).RunAsync();
     }
 
     private void CheckTls(NodeCredentials? port, bool servesEtcd)

@@ -42,7 +42,7 @@ internal sealed class StoppedReplica : IDisposable
     /// <summary>The memory of the keys and values, as the quota counts it. Only applying the journal tells that, so it
     /// loads the state, without the checkpoint's key history.</summary>
     /// <param name="maxBytes">It stops when the state takes more, and returns the size at that point.</param>
-    public long Measure(long maxBytes)
+    public (long Bytes, bool IsAll) Measure(long maxBytes)
     {
         var (state, store) = (new KeyValueState(), In(CheckpointFile.Name));
         try
@@ -65,13 +65,12 @@ internal sealed class StoppedReplica : IDisposable
 
             // The last entries are committed too, although no event says so yet.
             core.Rescue(core.View);
+            return (state.Bytes, true);
         }
         catch (LimitReachedException)
         {
-            // A start would have to hold as much.
+            return (state.Bytes, false);
         }
-
-        return state.Bytes;
 
         void Limit(MemoryUse use)
         {
