@@ -4,7 +4,8 @@ using RecoverKV.Server;
 namespace RecoverKV.Host;
 
 /// <summary>For the memory check: holds the node's memory account against its live heap. Whenever the file that the
-/// variable names exists, it appends both to that file's name plus <c>.log</c>, and deletes the file.</summary>
+/// variable names exists, it appends both to that file's name plus <c>.log</c>, and deletes the file. A file with
+/// that name plus <c>.exhaust</c> makes it fill the heap, which clients should be unable to do.</summary>
 internal static class HeapProbe
 {
     public const string Variable = "RECOVERKV_HEAP_PROBE";
@@ -18,6 +19,7 @@ internal static class HeapProbe
     {
         for (; ; await Task.Delay(200))
         {
+            for (List<byte[]> ballast = []; File.Exists($"{path}.exhaust");) ballast.Add(new byte[1 << 20]);
             if (!File.Exists(path)) continue;
             // The replicas keep working, and report with a delay.
             var before = server.Spaces.Host.Memory.Figures;

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using RecoverKV.Client;
+using RecoverKV.Host;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Memory;
 
-/// <summary>A node process whose heap of 32 MiB cannot hold one message. The reader of the connection catches the
-/// exception.</summary>
+/// <summary>A node process whose heap probe exhausts the heap, in a task that nobody observes.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class OutOfMemorySpec : IDisposable
 {
@@ -59,28 +59,24 @@ public sealed class OutOfMemorySpec : IDisposable
               data = data
               log-level = OFF
               log-format = {{format}}
-              frame-size = 64MiB
-              limits.value = 31MiB
+              memory-limit = 256MiB
             }
             """);
         return new StartedProgram(
-            _folder.Path, ["node", "--config", "node.conf"], ["DOTNET_GCHeapHardLimit=0x2000000", .. wrapper]);
+            _folder.Path, ["node", "--config", "node.conf"], [$"{HeapProbe.Variable}=probe", .. wrapper]);
     }
 
-    /// <summary>Sends the message, requires the exit, and returns a time at which the node still served.</summary>
+    /// <summary>Fills the heap, requires the exit, and returns a time at which the node still served.</summary>
     private async Task<DateTime> ExhaustAsync(StartedProgram node)
     {
         await using var client = await RecoverKvClient.ConnectAsync(
             $"127.0.0.1:{_port}", new() { ConnectTimeout = Poll.Limit, Deadline = Poll.Limit }, node.Timeout);
         var began = DateTime.UtcNow;
         await client.GetAsync("key", node.Timeout);
-        using var exited = new CancellationTokenSource();
-        Task put = client.PutAsync("key", new byte[31 << 20], exited.Token);
+
+        await File.WriteAllTextAsync(_folder.File("probe.exhaust"), "", node.Timeout);
 
         Assert.Equal(3, await node.ExitCodeAsync());
-
-        await exited.CancelAsync();
-        await put.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return began;
     }
 }
