@@ -133,13 +133,18 @@ internal sealed class HeapRun : IAsyncDisposable
         var running = _nodes.FindAll(node => node.IsRunning);
         await EachAsync(space => space.SettleAsync([.. running.Select(node => node.Name)]));
         _options.Trace?.Invoke($"{_clock.Elapsed.TotalSeconds:F1} s, {phase}: {_spaces.Sum(s => s.Keys)} keys");
-        if (!_options.Probes) return;
-        foreach (var reading in await Task.WhenAll(running.Select(node => node.ProbeAsync(phase, _end.Token))))
-        {
-            _readings.Add(reading);
-            _options.Trace?.Invoke($"  {reading}");
-            if (reading.Violation is { } violation) _violations.Enqueue(violation);
-        }
+        if (_options.Probes) _readings.AddRange(await Task.WhenAll(running.Select(ProbeAsync)));
+    }
+
+    private async Task<HeapReading> ProbeAsync(HeapNode node)
+    {
+        var reading = await node.ProbeAsync(_phase, _end.Token);
+        _options.Trace?.Invoke($"  {reading}");
+        if (reading.Violation is not { } violation) return reading;
+        // The second reading only shows whether the excess lasts.
+        await Task.Delay(TimeSpan.FromSeconds(3), _end.Token);
+        _violations.Enqueue($"{violation}; {await node.ProbeAsync("3 s later", _end.Token)}");
+        return reading;
     }
 
     private async Task StartAsync()
