@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.Accounting;
 /// <param name="bytes">Its size until a <see cref="MemoryAccount"/> sets one.</param>
 internal sealed class BufferPool(long bytes)
 {
-    private readonly List<ByteBudget> _uses = [];
+    private readonly List<ByteBudget> _uses = [], _lasting = [];
 
     public ByteBudget Budget { get; } = new(bytes);
 
@@ -22,9 +22,21 @@ internal sealed class BufferPool(long bytes)
         }
     }
 
-    public ByteBudget AddUse(long limit, long floor)
+    /// <summary>What the uses that may never return it have taken above their floors.</summary>
+    public long Lasting
+    {
+        get
+        {
+            var lasting = 0L;
+            foreach (var use in _lasting) lasting += Math.Max(0, use.Taken - use.Floor!.Value);
+            return lasting;
+        }
+    }
+
+    public ByteBudget AddUse(long limit, long floor, bool isLasting)
     {
         _uses.Add(new ByteBudget(limit, Budget) { Floor = floor });
+        if (isLasting) _lasting.Add(_uses[^1]);
         return _uses[^1];
     }
 }

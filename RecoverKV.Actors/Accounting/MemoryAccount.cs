@@ -70,16 +70,19 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
             {
                 return new MemoryFigures(
                     limits.Total, limits.Process + _sums.Replicas * limits.Replica, _sums.HeldData, _sums.History,
-                    _sums.Results, _sums.Log, _sums.Incoming, _sums.Queues + buffers.Budget.Taken);
+                    _sums.Results, _sums.Log, _sums.Incoming, _sums.Queues + _sums.Watches + buffers.Budget.Taken);
             }
         }
     }
 
+    // Connections and watches do not give way, so data cannot grow into their memory.
     private long DataFree => MemoryLimits.DataIn(
-        limits.DataRoom - _sums.NeededData - _sums.Incoming - _sums.Replicas * limits.BusyReplica);
+        limits.DataRoom - _sums.NeededData - _sums.Incoming - _sums.Replicas * limits.BusyReplica - _sums.Watches
+        - buffers.Lasting);
 
     // What the replicas hold apart from their key histories and queues, if their data grows to what it needs.
-    private long Committed => _sums.LargestData + _sums.Incoming + _sums.Results + _sums.Replicas * limits.Replica;
+    private long Committed =>
+        _sums.LargestData + _sums.Incoming + _sums.Results + _sums.Watches + _sums.Replicas * limits.Replica;
 
     // What is left of the total for the key histories.
     private long HistoryRoom =>
@@ -132,13 +135,15 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         lock (_gate)
         {
             Report(claim, use, isRunning: true, hasServed);
-            var isShort = _sums.History > HistoryRoom;
+            var excess = _sums.History - HistoryRoom;
+            var drains = use.Compactable > MinHistory || use.Queues > limits.Unit / 4
+                || buffers.Committed - limits.Floors - buffers.Lasting >= excess;
             var (granted, allowed) = Allow(claim, quota, hasServed);
             return new MemoryGrant(granted, allowed)
             {
-                IsShort = isShort,
-                HasExcessHistory = HasExcessHistory(use.Compactable)
-                    || isShort && use.Queues + use.Log + use.Compactable > limits.Unit / 4,
+                IsShort = excess > 0,
+                // Writes wait only as long as that frees something.
+                HasExcessHistory = HasExcessHistory(use.Compactable) || excess > 0 && drains,
                 FreeBuffers = buffers.Budget.Free,
             };
         }

@@ -26,8 +26,10 @@ internal sealed record MemoryLimits(long Heap, long Quota, long History, long Re
     public long BusyReplica => 4 * Unit;
 
     /// <summary>The bound of the account's sum. The rest of the heap is for garbage, and for what grows between two
-    /// reports.</summary>
-    public long Total => Heap - Math.Max(24 * Unit, Heap / 16);
+    /// reports. Nodes that share a very small machine have less than their minimums, and keep their quota.</summary>
+    public long Total => Math.Max(
+        Heap - Math.Max(24 * Unit, Heap / 16),
+        Process + Floors + History + Results + Replication + Math.Min(Quota, 64 * Unit) / 4 * 5);
 
     /// <summary>What the replicas may hold.</summary>
     public long Ceiling => Total - Process - Floors;

@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.Accounting;
 /// members are those of <see cref="MemoryUse"/>.</summary>
 internal readonly record struct MemorySums(
     long Data, long HeldData, long NeededData, long History, long Compactable, long Results, long Log, long Queues,
-    long Incoming)
+    long Watches, long Incoming)
 {
     /// <summary>The greater of the held and the needed data of each claim.</summary>
     public long LargestData { get; private init; }
@@ -27,7 +27,8 @@ internal readonly record struct MemorySums(
         return new MemorySums(
             Data + sign * use.Data, HeldData + sign * use.HeldData, NeededData + sign * use.NeededData,
             History + sign * use.History, Compactable + sign * use.Compactable, Results + sign * use.Results,
-            Log + sign * use.Log, Queues + sign * use.Queues, Incoming + sign * use.Incoming)
+            Log + sign * use.Log, Queues + sign * use.Queues, Watches + sign * use.Watches,
+            Incoming + sign * use.Incoming)
         {
             LargestData = LargestData + sign * Math.Max(use.HeldData, use.NeededData),
             Stored = Stored + sign * claim.Counted,

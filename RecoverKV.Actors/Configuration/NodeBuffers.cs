@@ -24,9 +24,9 @@ internal sealed class NodeBuffers
         Requests = Use(node.Requests, 2 * node.Frame);
         Responses = Use(node.Responses, node.Frame);
         Backlog = Use(node.Backlog, MiB);
-        Watches = Use(node.Watches, MiB);
+        Watches = Use(node.Watches, MiB, isLasting: true);
         Events = Use(node.Events, MiB);
-        Connections = Use(Unlimited, 8 * MiB);
+        Connections = Use(Unlimited, 8 * MiB, isLasting: true);
     }
 
     public BufferPool Pool { get; }
@@ -55,5 +55,6 @@ internal sealed class NodeBuffers
     public static long Floors(long frame) => 5 * frame + 11 * MiB;
 
     // One space may have the node's whole share, and must leave something for the others.
-    private ByteBudget Use(long share, long floor) => Pool.AddUse(share + share / 2, floor);
+    private ByteBudget Use(long share, long floor, bool isLasting = false) =>
+        Pool.AddUse(share + share / 2, floor, isLasting);
 }

@@ -28,6 +28,9 @@ internal sealed class ClientListener
     // The fronts of other nodes still reach a key space whose clients have used up its connections.
     private const int ForFronts = 64;
 
+    // So many are admitted although the other ports have taken the node's memory.
+    private const int ForOperators = 16;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private readonly ExtendedActorSystem _system;
     private readonly ListenerContext _context;
@@ -59,7 +62,9 @@ internal sealed class ClientListener
     internal Action<string> Warn { get; }
 
     /// <summary>Whether the memory limit allows no more connections.</summary>
-    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections || Meter?.Free <= 0;
+    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections || LacksMemory;
+
+    private bool LacksMemory => Meter?.Free <= 0 && _connections.Count >= ForOperators;
 
     private ByteBudget? Meter => _context.Settings.Memory.Total?.Connections;
 
@@ -70,7 +75,7 @@ internal sealed class ClientListener
     internal bool Admits(HandshakeRequest request, long freeDescriptors)
     {
         var extra = request.IsFront ? ForFronts : 0;
-        return _connections.Count - extra < _context.Settings.Memory.Connections && !(Meter?.Free <= 0)
+        return _connections.Count - extra < _context.Settings.Memory.Connections && (request.IsFront || !LacksMemory)
             && ConnectionShares.OfProcess.Admits(request.Space, freeDescriptors + extra)
             || TryEvict();
     }
@@ -106,7 +111,8 @@ internal sealed class ClientListener
     }
 
     /// <summary>Whether responses to reads may use this many more bytes. A quarter is kept for others.</summary>
-    internal bool HasRoom(long bytes) => _outgoing.Free - bytes >= _outgoing.MaxBytes / 4;
+    internal bool HasRoom(long bytes) =>
+        _outgoing.Taken + bytes <= _outgoing.MaxBytes - _outgoing.MaxBytes / 4 && bytes <= _outgoing.Free;
 
     /// <summary>Closes the connections with the most unsent data until this many more bytes fit.</summary>
     internal void MakeRoom(long bytes)

@@ -397,7 +397,8 @@ public sealed partial class ReplicaCore
     internal MemoryUse MemoryUse => MemoryUse.Of(State) with
     {
         Log = _parts.Log.Entries.HeldBytes(Applied),
-        Queues = _machine.Watches.Bytes + _parts.Reads.WaitingBytes,
+        Watches = _machine.Watches.Bytes,
+        Queues = State.CapturedBytes + _parts.Reads.WaitingBytes,
         IsInSync = _parts.Log.IsInSync,
     };
 

@@ -231,7 +231,7 @@ internal sealed class Checkpointer(
         if ((_isDamaged || current.State.IsOverrun) && !core.IsPaused)
         {
             _isDamaged |= _isAnew;
-            Begin(shrinks: current.State.IsOverrun);
+            Begin();
         }
         else if (_isDamaged || !core.Checkpoints.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
         else
@@ -340,6 +340,7 @@ internal sealed class Checkpointer(
         if (_isDamaged || shrinks) core.Checkpoints.Abandon();
         // A replay reads the events of the entries that are in memory.
         if (_isJournalDamaged) core.Entries.Evict(core.Applied, 0);
+        var replaces = _current is { State.IsOverrun: true };
         _current = core.Checkpoints.Begin();
         if (_current is null)
         {
@@ -353,7 +354,7 @@ internal sealed class Checkpointer(
         _asking.Clear();
         (_currentBytes, _inFlight, _hasKeptEntries) = (core.State.AppliedBytes, 1, !core.IsDiskFull);
         (_isAnew, _isDamaged) = (_isDamaged, false);
-        writer.Tell(new CheckpointWriter.Begin(_current.State.IsAll ? null : _lastUid, _isAnew, shrinks));
+        writer.Tell(new CheckpointWriter.Begin(_current.State.IsAll ? null : _lastUid, _isAnew, shrinks, replaces));
     }
 
     private void Answer(List<(IActorRef Client, long Id)> clients, bool done, string text)

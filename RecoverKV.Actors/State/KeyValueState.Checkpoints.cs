@@ -12,6 +12,11 @@ public sealed partial class KeyValueState
     // The users and roles that earlier captures have.
     private AccessState _capturedAccess = AccessState.Empty;
 
+    private StateCapture? _capture;
+
+    /// <summary>R10: the compacted key history that stays in memory until the latest capture has emitted it.</summary>
+    internal long CapturedBytes => _capture?.BytesFreedBy(History) ?? 0;
+
     /// <summary>R10: the counts and the digest of the current state.</summary>
     internal StateTotals Totals => new(
         Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksHistory ? -Compacted : Compacted, _leases.Count,
@@ -29,7 +34,7 @@ public sealed partial class KeyValueState
             Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess());
         _keys.Changed.Begin();
         Sessions.Changed.Begin(Sessions.All);
-        return capture;
+        return _capture = capture;
     }
 
     private StatePart? CaptureAccess()
@@ -49,7 +54,7 @@ public sealed partial class KeyValueState
         _keys.Changed.Abandon();
         _leases.Abandon();
         Sessions.Changed.Abandon();
-        (_captured, _capturedAccess) = (0, AccessState.Empty);
+        (_captured, _capturedAccess, _capture) = (0, AccessState.Empty, null);
     }
 
     /// <summary>R10: restores the users and roles from a checkpoint.</summary>

@@ -16,7 +16,10 @@ internal readonly record struct MemoryUse(long Data, long History = 0, long Log 
     /// <summary>Its sessions, and their results for retries.</summary>
     public long Results { get; init; }
 
-    /// <summary>Its watches, and the reads and writes that wait.</summary>
+    /// <summary>Its watches.</summary>
+    public long Watches { get; init; }
+
+    /// <summary>The reads and writes that wait, and what waits for a checkpoint. It drains while writes wait.</summary>
     public long Queues { get; init; }
 
     /// <summary>A peer's state that it is receiving.</summary>

@@ -11,10 +11,16 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>The maximum size of a small reservation, in bytes.</summary>
     internal const int Small = 128 * 1024;
 
+    // How often a reservation that waits for the total tries the floor again.
+    private static readonly TimeSpan FloorRetry = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _small = new(), _large = new();
     private long _limit = limit;
     private long _taken;
+
+    // The part of _taken that waits for the total.
+    private long _pending;
     private int _waiting;
 
     private sealed class Waiter(long bytes) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
@@ -24,8 +30,8 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
 
     internal long MaxBytes => Volatile.Read(ref _limit);
 
-    /// <summary>The usage up to which the total refuses nothing. If null, the total holds back only a budget that is
-    /// not empty, and keeps the same part of itself free as this budget does.</summary>
+    /// <summary>The usage up to which the total refuses nothing; nor does it refuse a sole reservation. If null, the
+    /// total keeps the same part of itself free as this budget does.</summary>
     internal long? Floor { get; init; }
 
     /// <summary>The total usage up to which large reservations are granted.</summary>
@@ -34,8 +40,9 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>The number of bytes currently reserved.</summary>
     internal long Taken => Interlocked.Read(ref _taken);
 
-    /// <summary>The number of queued reservations, with those of the total.</summary>
-    internal int Waiting => Volatile.Read(ref _waiting) + (total?.Waiting ?? 0);
+    /// <summary>The number of queued reservations, with those of the total unless other uses share that.</summary>
+    internal int Waiting => Volatile.Read(ref _waiting)
+        + (Floor is null ? total?.Waiting ?? 0 : Math.Sign(Interlocked.Read(ref _pending)));
 
     /// <summary>The number of bytes that both this budget and its total have left. The total does not hold back an
     /// empty budget, so that others cannot stall its owner.</summary>
@@ -56,8 +63,11 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     internal bool TryTake(long bytes, long ceiling)
     {
         if (!TryTakeOwn(bytes, ceiling)) return false;
-        if (total is null || TryAddToFloor(bytes)) return true;
-        var ofTotal = Floor is null ? (long)((double)ceiling / MaxBytes * total.MaxBytes) : total.CeilingFor(bytes);
+        if (total is null || TryAddToFloor(bytes, Taken - Interlocked.Read(ref _pending) - bytes)) return true;
+        // A ceiling above the limit is for bytes that exist already.
+        var ofTotal = Floor is null ? (long)((double)ceiling / MaxBytes * total.MaxBytes)
+            : ceiling > MaxBytes ? long.MaxValue / 2
+            : total.CeilingFor(bytes);
         if (total.TryTake(bytes, ofTotal)) return true;
         ReturnOwn(bytes);
         return false;
@@ -87,15 +97,26 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     {
         var since = TimeProvider.System.GetTimestamp();
         if (!await TakeOwnAsync(bytes, timeout, cancellation).ConfigureAwait(false)) return false;
-        if (total is null || TryAddToFloor(bytes)) return true;
-        var left = TimeSpan.FromTicks(Math.Max(0, (timeout - TimeProvider.System.GetElapsedTime(since)).Ticks));
+        if (total is null) return true;
         var isTaken = false;
+        Interlocked.Add(ref _pending, bytes);
         try
         {
-            return isTaken = await total.TakeAsync(bytes, left, cancellation).ConfigureAwait(false);
+            while (!TryAddToFloor(bytes, Taken - Interlocked.Read(ref _pending)))
+            {
+                var left = TimeSpan.FromTicks(Math.Max(0, (timeout - TimeProvider.System.GetElapsedTime(since)).Ticks));
+                var isLast = Floor is null || left <= FloorRetry;
+                if (await total.TakeAsync(bytes, isLast ? left : FloorRetry, cancellation).ConfigureAwait(false)) break;
+                if (isLast) return false;
+                // The total has refused at once.
+                if (bytes > total.CeilingFor(bytes)) await Task.Delay(FloorRetry, cancellation).ConfigureAwait(false);
+            }
+
+            return isTaken = true;
         }
         finally
         {
+            Interlocked.Add(ref _pending, -bytes);
             if (!isTaken) ReturnOwn(bytes);
         }
     }
@@ -110,9 +131,9 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>The total usage up to which a reservation of this size is granted.</summary>
     internal long CeilingFor(long bytes) => bytes <= Small ? MaxBytes : MaxLarge;
 
-    private bool TryAddToFloor(long bytes)
+    private bool TryAddToFloor(long bytes, long others)
     {
-        if (!(Taken <= Floor)) return false;
+        if (Floor is not { } floor || others > 0 && others + bytes > floor) return false;
         total!.Add(bytes);
         return true;
     }

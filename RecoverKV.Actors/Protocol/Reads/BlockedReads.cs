@@ -21,9 +21,9 @@ internal sealed class BlockedReads(ProtocolOptions options)
     private readonly Queue<(BlockedRead Read, ReadPoint Point)> _unindexed = new();
     private long _bytes;
 
-    /// <summary>Whether none waits.</summary>
     public long Bytes => _bytes;
 
+    /// <summary>Whether none waits.</summary>
     public bool IsEmpty => _waiting.Count == 0 && _unindexed.Count == 0;
 
     /// <summary>The read waits for a uid; false if there is no room for it.</summary>

@@ -127,7 +127,7 @@ internal readonly record struct SpaceReport(
 
     // The replicas of a key space have one quota, so a follower that is full before the sequencer lacks real memory.
     private string NoMemory(NodeId node) => (node == Node ? Allowed < MemoryQuota : Allowed is not null)
-        ? $"{node} is short of memory for its key spaces, so this one cannot grow (recoverkv.memory-limit)"
+        ? $"{node} is short of memory, so this key space cannot grow (recoverkv.memory-limit)"
             + Remedies.ShortNode
         : $"the memory quota of {node} is used up ({Remedies.Quota})";
 }

@@ -14,7 +14,7 @@ internal sealed class StateCapture
     private readonly ChangedKeys _keys;
     private readonly ChangedSessions _sessions;
 
-    private readonly IEnumerator<(long Id, LeaseRecord? Record)> _leases;
+    private IEnumerator<(long Id, LeaseRecord? Record)> _leases;
     private readonly Queue<HistoryRow> _history;
     private StatePart? _access;
     private bool _isAtHistory;
@@ -37,6 +37,11 @@ internal sealed class StateCapture
     /// <inheritdoc cref="ChangedKeys.IsOverrun"/>
     public bool IsOverrun => _keys.IsOverrun;
 
+    /// <summary>The changes that it has yet to emit, and that only it keeps in memory.</summary>
+    public long BytesFreedBy(History history) =>
+        !_history.TryPeek(out var first) || !history.HasFreed(first.Last) ? 0
+        : _history.TakeWhile(row => history.HasFreed(row.Last)).Sum(row => (long)row.Bytes.Length);
+
     /// <summary>The next part; null at the end.</summary>
     /// <param name="records">The approximate limit on the number of keys.</param>
     /// <param name="bytes">The approximate limit on the bytes of keys and values, or of key history.</param>
@@ -46,7 +51,13 @@ internal sealed class StateCapture
         // Key history comes last because it is immutable, whereas pending keys may be overwritten.
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
             ?? NextAccess() ?? NextHistory(bytes);
-        if (part is null) return null;
+        if (part is null)
+        {
+            // The state keeps its latest capture, which must not keep the leases that have changed.
+            _leases = Enumerable.Empty<(long, LeaseRecord?)>().GetEnumerator();
+            return null;
+        }
+
         part.HistoryFrom = Totals.FirstChange;
         return part;
     }

@@ -8,6 +8,9 @@ namespace RecoverKV.Actors.State;
 internal readonly record struct KeyRecord(
     ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, RecordFields Fields)
 {
+    /// <summary>The same record with bytes of its own, or with no value.</summary>
+    public KeyRecord Copy(bool withValue) => new(Key.ToArray(), withValue ? Value.ToArray() : default, Fields);
+
     /// <summary>Converts the record to the type that clients receive.</summary>
     public KeyValue ToKeyValue(bool withValue = true) => new(
         new Client.Key(Key), withValue ? Value : default, Fields.Created, Fields.Modified, Fields.Version, Fields.Lease,

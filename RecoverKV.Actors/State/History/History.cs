@@ -232,6 +232,9 @@ internal sealed class History
         Stamps.Compact(revision);
     }
 
+    /// <summary>Whether <see cref="Sweep"/> has freed this change.</summary>
+    public bool HasFreed(long number) => number < _from;
+
     /// <summary>Whether <see cref="Sweep"/> has nothing left to do.</summary>
     public bool IsSwept => _from >= First;
 
@@ -366,7 +369,7 @@ internal sealed class History
         if (_segments.Count == 0 || _segments[^1] is var last && last.Bytes.Length - last.Used < length)
         {
             // A large change has a segment of its own, and the next small one continues in the array before it.
-            if (length > SegmentSize / 16) _segments.Add(new Segment(GC.AllocateUninitializedArray<byte>(length), End));
+            if (length > SegmentSize / 16) _segments.Add(new Segment(RecordMemory.Allocate(length), End));
             else _segments.Add(_small = new Segment(BytesForSmall(length), End));
         }
 
@@ -379,5 +382,5 @@ internal sealed class History
     private Memory<byte> BytesForSmall(int length) => _small?.Bytes.Length - _small?.Used >= length
         ? _small!.Bytes[_small.Used..]
         // Segments grow with the history, so that a small one uses little memory.
-        : GC.AllocateUninitializedArray<byte>(Math.Max((int)Math.Clamp(Bytes, 4 * 1024, SegmentSize), length));
+        : RecordMemory.Allocate(Math.Max((int)Math.Clamp(Bytes, 4 * 1024, SegmentSize), length));
 }

@@ -37,6 +37,11 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     internal const int Header = 13;
 
     private const int Removed = -1;
+
+    // With a limit, .NET reports that as the available memory. The threshold is 90% of the whole.
+    private static readonly Lazy<bool> HasHeapLimit = new(static () =>
+        GC.GetGCMemoryInfo() is var gc && gc.TotalAvailableMemoryBytes <= gc.HighMemoryLoadThresholdBytes);
+
     private readonly Paged<Segment> _segments = new();
     private readonly Stack<int> _freeSegments = new();
     private int _last = -1;
@@ -44,9 +49,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     // An unused segment number holds the default value.
     private struct Segment(int size)
     {
-        // No byte is read before it is written. Large arrays do not move anyway; pinning puts them on a heap apart from
-        // short-lived ones, which would leave gaps between them that are not returned to the operating system.
-        public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(size, pinned: size > LargeRecord);
+        public byte[] Bytes { get; } = Allocate(size);
         public int Used { get; set; }
         public int Live { get; set; }
         public readonly int FreeBytes => Bytes.Length - Used;
@@ -73,6 +76,13 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 
     /// <summary>What else counts toward the <see cref="Quota"/>.</summary>
     public long Beside { get; set; }
+
+    /// <summary>An array for records or for their changes, whose bytes are written before they are read.</summary>
+    /// <remarks>Pinning puts large arrays on a heap apart from short-lived ones, which would leave gaps between them
+    /// that are not returned to the operating system. That heap is never compacted, so under a heap limit its own gaps
+    /// could take all the memory.</remarks>
+    public static byte[] Allocate(int size) =>
+        GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4 && !HasHeapLimit.Value);
 
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {

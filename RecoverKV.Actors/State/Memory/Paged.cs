@@ -50,7 +50,7 @@ internal sealed class Paged<T>
         _pages = _pages[..^1];
     }
 
-    // Large ones are pinned for the same reason as in RecordMemory.
+    // Large ones are pinned as in RecordMemory. They are seldom freed, so they leave few gaps.
     private void AddPage(int bits)
     {
         _pages = [.. _pages, GC.AllocateArray<T>(1 << bits, pinned: bits == MaxBits)];

@@ -25,7 +25,7 @@ internal sealed class TransactionRun(
     /// </summary>
     internal const int MaxLookedAt = 100_000;
 
-    private const int DeletedAtOnce = 256;
+    private const int DeletedAtOnce = 256, MaxSlices = 4;
 
     // Comparing this many keys takes about as long as deleting that many.
     private const int ComparedAtOnce = 2048, CostOfComparing = 256;
@@ -218,17 +218,18 @@ internal sealed class TransactionRun(
         var before = _point;
         for (var rest = range; ;)
         {
-            // The key table must not change while it is enumerated.
-            var next = Deleted(rest).Take(DeletedAtOnce).Select(r => new Key(r.Key)).ToList();
-            foreach (var key in next)
+            // The key table must not change while it is enumerated. The keys themselves would keep their segments.
+            var (next, last) = (new List<int>(), default(Key));
+            foreach (var record in Deleted(rest).Take(DeletedAtOnce)) next.Add(keys.Keys.Find(last = new(record.Key)));
+            foreach (var slot in next)
             {
-                if (!isRetry) keys.Delete(keys.Keys.Find(key), revision);
+                if (!isRetry) keys.Delete(slot, revision);
                 _point++;
                 yield return 1;
             }
 
             if (next.Count < DeletedAtOnce) break;
-            rest = range.After(next[^1], reverse: false);
+            rest = range.After(last, reverse: false);
         }
 
         outcomes.Add(outcome with { Count = _point - before });
@@ -263,7 +264,8 @@ internal sealed class TransactionRun(
         var items = new List<KeyValue>();
         foreach (var record in records)
         {
-            var item = record.ToKeyValue(withValues);
+            // Many slices would keep as many segments in memory, also through a delete that follows.
+            var item = (items.Count < MaxSlices ? record : record.Copy(withValues)).ToKeyValue(withValues);
             if (limit > 0 && items.Count == limit || RangesCodec.SizeOf(item) > _bytesLeft)
                 return new OperationOutcome(items, count, More: true);
             _bytesLeft -= RangesCodec.SizeOf(item);

@@ -49,7 +49,8 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// written. Null for a full checkpoint.</param>
     /// <param name="IsAnew">Write to a new file, because the existing one is damaged.</param>
     /// <param name="Shrinks">Write to a new file, to release disk space.</param>
-    public sealed record Begin(Uid? After, bool IsAnew = false, bool Shrinks = false);
+    /// <param name="Replaces">Roll back the checkpoint in progress first.</param>
+    public sealed record Begin(Uid? After, bool IsAnew = false, bool Shrinks = false, bool Replaces = false);
 
     /// <summary>Write a part. If it is throttled, pause before requesting the next one.</summary>
     public sealed record Write(StatePart Part, bool IsThrottled = false);
@@ -124,6 +125,12 @@ internal sealed class CheckpointWriter : ReceiveActor
         Receive<Begin>(begin => Work(() =>
         {
             _isDamaged |= begin.IsAnew;
+            if (begin.Replaces)
+            {
+                Abandon();
+                Lock();
+            }
+
             if (_isDamaged && begin.After is not null) throw new IOException($"{_path} must be rewritten");
             if (begin.After is { } last) CheckIs(last);
             else if (_isDamaged || begin.Shrinks) BeginAnew();

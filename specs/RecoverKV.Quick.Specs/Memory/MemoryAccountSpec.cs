@@ -66,16 +66,53 @@ public sealed class MemoryAccountSpec
         var (all, claim) = (settings.Memory.Total!, account.OpenDefault());
         var ofSpace = new ByteBudget(32 * MiB, all.Responses);
         claim.Hold(new(220 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
-        Assert.True(all.Requests.TryTake(16 * MiB));
+        Assert.True(all.Requests.TryTake(16 * MiB) && ofSpace.TryTake(MiB));
         var waiting = ofSpace.TakeAsync(20 * MiB, TimeSpan.FromMinutes(1), default).AsTask();
         Assert.False(waiting.IsCompleted);
 
         claim.Hold(new(100 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
 
         Assert.True(await waiting);
-        Assert.Equal(36 * MiB, account.Figures.Buffers);
+        Assert.Equal(37 * MiB, account.Figures.Buffers);
         ofSpace.Return(20 * MiB);
-        Assert.Equal(16 * MiB, account.Figures.Buffers);
+        Assert.Equal(17 * MiB, account.Figures.Buffers);
+    }
+
+    [Fact]
+    public async Task With_an_empty_pool_large_requests_are_served_one_at_a_time()
+    {
+        var (settings, account) = Node(512);
+        var requests = settings.Memory.Total!.Requests;
+        account.OpenDefault().Hold(new(280 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
+        Assert.True(await requests.TakeAsync(10 * MiB, TimeSpan.Zero, default));
+        var second = requests.TakeAsync(10 * MiB, TimeSpan.FromMinutes(1), default).AsTask();
+        Assert.Equal((false, 1, 0), (second.IsCompleted, requests.Waiting, settings.Memory.Total.Responses.Waiting));
+
+        requests.Return(10 * MiB);
+
+        Assert.True(await second);
+        Assert.Equal(10 * MiB, account.Figures.Buffers);
+    }
+
+    [Fact]
+    public void Connections_that_came_first_make_the_store_full_and_never_make_writes_wait()
+    {
+        var (settings, account) = Node(256);
+        var claim = account.OpenDefault();
+        settings.Memory.Total!.Connections.Add(60 * MiB);
+
+        Grow(claim, overhead: 1.25, step: MiB);
+
+        var grant = claim.Hold(claim.Use, 51 * MiB, hasServed: true);
+        Assert.False(grant.HasExcessHistory);
+        Assert.InRange(grant.Allowed!.Value, 20 * MiB, 25 * MiB);
+    }
+
+    [Fact]
+    public void Nodes_that_share_a_very_small_machine_keep_their_quota()
+    {
+        var limits = new MemoryBudget(100 * MiB, 4 << 20).Limits;
+        Assert.Equal(16 * MiB, MemoryLimits.DataIn(limits.DataRoom));
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class CheckpointerSpec : TestKit
     private void PeerTakesTheOneBefore() => _kit.Receive(3, new FetchState(E(1), 1, Uid.Zero, null));
 
     [Fact]
-    public void A_large_delete_that_overruns_it_makes_it_begin_again_in_a_new_file()
+    public void A_large_delete_that_overruns_it_makes_it_begin_again()
     {
         var keys = _kit.Core.State.Keys;
         for (var i = 0; i < 40_000; i++) keys.Put($"bulk/{i}", [], 300, 1);
@@ -68,7 +68,7 @@ public sealed class CheckpointerSpec : TestKit
         for (var i = 0; i < 40_000; i++) keys.Delete(keys.Keys.Find($"bulk/{i}"), 1);
 
         Assert.InRange(keys.Changed.HeldBytes, 0, 100_000);
-        Assert.Equal(new CheckpointWriter.Begin(After: null, Shrinks: true), HandOver());
+        Assert.Equal(new CheckpointWriter.Begin(After: null, Replaces: true), HandOver());
         Assert.Equal(keys.Keys.Count, Assert.IsType<CheckpointWriter.Finish>(HandOver()).Head.Totals.Keys);
         Assert.False(_client.HasMessages);
     }

@@ -276,7 +276,7 @@ public sealed class FromEtcdSpec : IDisposable
     [InlineData("F='--cors a'\nnohup /bin/etcd $F --name $(hostname) &", "cors is not kept")]
     [InlineData("exec etcd --debug=true \"$@\"", "any flags in $@ are lost")]
     [InlineData("ETCD_MAX_TXN_OPS=5000", "max-txn-ops is not kept")]
-    [InlineData("ETCD_QUOTA_BACKEND_BYTES=-1", "40% of a node's memory")]
+    [InlineData("ETCD_QUOTA_BACKEND_BYTES=-1", "half a node's memory")]
     [InlineData("ETCD_AUTO_COMPACTION_RETENTION=1", "differ in auto-compaction-retention")]
     [InlineData("ETCD_ADVERTISE_CLIENT_URLS=https://10.0.0.2:2379", "mix http and https")]
     [InlineData("ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.1:2382", "a, b share 10.0.0.1")]
