@@ -139,7 +139,8 @@ public sealed record Scenario
     public required TimeSpan MeanBetweenCheckpoints { get; init; }
 
     /// <summary>Whether the nodes have a <see cref="SimulatedMemory"/>. It is too small for large values.</summary>
-    public bool HasMemoryAccount => Options.FrameSize == ClientLimits.FrameBytes && new Prng(Seed ^ 0x3E30).Chance(0.15);
+    public bool HasMemoryAccount =>
+        Options.FrameSize == ClientLimits.FrameBytes && new Prng(Seed ^ 0x3E30).Chance(0.15);
 
     /// <summary>Whether each start of a node draws its own quota.</summary>
     public required bool UnequalQuotas { get; init; }

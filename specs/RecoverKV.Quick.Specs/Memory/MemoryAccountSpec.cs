@@ -14,10 +14,10 @@ public sealed class MemoryAccountSpec
 
     [Fact]
     public void The_default_quota_fits_at_every_limit_and_frame_size() =>
-        Gen.Select(Gen.Int[256, 1024].Select(n => n * MiB), Gen.Int[0, 3].Select(n => 1 << 2 * n), Gen.Int[1, 26]).Sample(
-            (limit, factor, frameBits) =>
+        Gen.Select(Gen.Int[256, 1024].Select(n => n * MiB), Gen.Int[0, 6], Gen.Int[16, 26]).Sample(
+            (limit, doublings, frameBits) =>
             {
-                var limits = new MemoryBudget(limit * factor, 1 << Math.Max(16, frameBits)).Limits;
+                var limits = new MemoryBudget(limit << doublings, 1 << frameBits).Limits;
                 Assert.InRange(MemoryLimits.DataIn(limits.DataRoom), limits.Quota, limits.Heap);
             },
             iter: 1000);
