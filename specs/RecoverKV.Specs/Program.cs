@@ -1,4 +1,5 @@
 using RecoverKV.Specs.Client;
+using RecoverKV.Specs.Memory;
 
 namespace RecoverKV.Specs;
 
@@ -8,5 +9,6 @@ internal static class Program
     private static void Main(string[] arguments)
     {
         if (arguments is [nameof(StarvedApplication), var contact, .. var tls]) StarvedApplication.Run(contact, tls);
+        else if (arguments is [nameof(MeasuredState), .. var which]) MeasuredState.Run(which);
     }
 }
