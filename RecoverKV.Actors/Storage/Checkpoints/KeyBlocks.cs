@@ -22,6 +22,9 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
     // A smaller row is merged with the next one, unless that is a single long record.
     private const int MinBytes = CheckpointFile.PageBytes / 4;
 
+    // The changes that are merged at once. All keys after the last row would otherwise be copied into one buffer.
+    private const int SliceBytes = 512 * 1024;
+
     private readonly sqlite3_stmt _find = CheckpointRows.Prepare(
         connection, "SELECT start, records, checksum, id FROM blocks WHERE start <= ? ORDER BY start DESC LIMIT 1");
     private readonly sqlite3_stmt _findNext = CheckpointRows.Prepare(
@@ -39,10 +42,10 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
     private byte[] _bytes = new byte[16 * CheckpointFile.PageBytes];
     private int _length;
 
-    // The changes, and the index of the first pending one.
+    // The changes, the index of the first pending one, and the end of its slice.
     private List<KeyRecord> _changes = [];
     private bool _areGone;
-    private int _next;
+    private int _next, _end;
 
     /// <summary>Writes or deletes keys.</summary>
     /// <param name="keys">Distinct keys. The list is sorted in place.</param>
@@ -52,9 +55,15 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
     public void Write(List<KeyRecord> keys, bool areGone)
     {
         Sort(keys);
-        (_changes, _areGone, _next) = (keys, areGone, 0);
+        (_changes, _areGone, _next, _end) = (keys, areGone, 0, 0);
         while (_next < keys.Count)
         {
+            if (_next == _end)
+            {
+                for (var bytes = 0L; _end < keys.Count && bytes < SliceBytes; _end++)
+                    bytes += keys[_end].Key.Length + keys[_end].Value.Length;
+            }
+
             _length = 0;
             _starts.Clear();
             var (id, start, end) = Merge(keys[_next].Key.Span);
@@ -67,6 +76,9 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
             if (_length == 0 && start.Length > 0) Remove(id!.Value);
             else Store(id, start);
         }
+
+        // The records would keep their segments in memory until the next part.
+        _changes = [];
     }
 
     /// <summary>Stores rows as they are, if their keys follow all others. Any other row is merged.</summary>
@@ -114,7 +126,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
             while (block.Next())
             {
                 TakeChanges(block.Key);
-                if (_next < _changes.Count && _changes[_next].Key.Span.SequenceEqual(block.Key)) TakeChange();
+                if (_next < _end && _changes[_next].Key.Span.SequenceEqual(block.Key)) TakeChange();
                 else Take(block.Record);
             }
 
@@ -145,10 +157,10 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         return isOfOnePage;
     }
 
-    // Takes the changes below the end key, or all remaining ones if there is no end key.
+    // Takes the changes below the end key, or the rest of the slice if there is no end key.
     private void TakeChanges(ReadOnlySpan<byte> end)
     {
-        while (_next < _changes.Count && (end.IsEmpty || _changes[_next].Key.Span.SequenceCompareTo(end) < 0))
+        while (_next < _end && (end.IsEmpty || _changes[_next].Key.Span.SequenceCompareTo(end) < 0))
             TakeChange();
     }
 

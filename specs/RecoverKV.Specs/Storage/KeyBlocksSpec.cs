@@ -29,6 +29,22 @@ public sealed class KeyBlocksSpec : IDisposable
         _connection.Dispose();
     }
 
+    [Fact]
+    public void A_large_part_is_written_without_a_copy_of_it()
+    {
+        Put(Enumerable.Range(0, 300).Select(i => $"k{i * 20:D5}"), () => 100);
+        var value = new byte[4000];
+        var records = Enumerable.Range(0, 12_000)
+            .Select(i => new KeyRecord(Encoding.ASCII.GetBytes($"k{i:D5}"), value, default)).ToList();
+        foreach (var record in records) _expected[Encoding.ASCII.GetString(record.Key.Span)] = record;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        _blocks.Write(records, areGone: false);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 6 << 20);
+        HasWhatIsExpected();
+    }
+
     private void Put(IEnumerable<string> keys, Func<int> length)
     {
         var records = new List<KeyRecord>();
