@@ -255,6 +255,9 @@ internal sealed class Sequencer
         {
             // R11: it acknowledges less than before. A late message looks the same, so it is asked to check its disk.
             _context.Send(from.Node, new TailLost(view.Epoch, from, follower.Contiguous));
+            // R5: a new view serves no read until it has clock readings, so it does not wait for the next round.
+            var mayBeLate = ack.Round == view.Rounds.Round && ack.Contiguous.Next >= view.View.FirstUid;
+            if (mayBeLate && follower.EchoedAt is null) _heartbeats.Send(view, isQuiet: false);
             return;
         }
 

@@ -152,7 +152,11 @@ public sealed class DataLossRecoverySpec
         var kit = Sequencer(log: 3);
         kit.Submit(Ann, R(4));
         kit.Receive(3, Appended(2, 4));
-        kit.Receive(3, Ack(kit, 2, round: 1, contiguous: 3)).Exactly(To(3, new TailLost(E(2), Member(3), U(4))));
+        var effects = kit.Receive(3, Ack(kit, 2, round: 1, contiguous: 3));
+        effects.Where(effect => !Sends<Heartbeat>(effect)).ToArray()
+            .Exactly(To(3, new TailLost(E(2), Member(3), U(4))));
+        // Seed 11890: the acknowledgement may only have been overtaken, and the reads of a new view wait for another.
+        Assert.Contains(effects, Sends<Heartbeat>);
         // A restart within a view shows at the first heartbeat: everything up to the view's begin was there.
         kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 2)).Exactly(To(2, new TailLost(E(2), Member(2), U(3))));
 
