@@ -136,7 +136,8 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         {
             Report(claim, use, isRunning: true, hasServed);
             var excess = _sums.History - HistoryRoom;
-            var drains = use.Compactable > MinHistory || use.Queues > limits.Unit / 4
+            // Sessions are never refused. The last of the histories makes room for as many as all spaces can have.
+            var drains = use.Compactable > MinHistory / 8 || use.Queues > limits.Unit / 4
                 || buffers.Committed - limits.Floors - buffers.Lasting >= excess;
             var (granted, allowed) = Allow(claim, quota, hasServed);
             return new MemoryGrant(granted, allowed)

@@ -89,11 +89,11 @@ public sealed partial class KeyValueState
     public int Count => _paused?.Count ?? _keys.Keys.Count;
 
     /// <summary>
-    /// The approximate memory used by keys, values and leases. It excludes key history, which has its own limit, and
-    /// the garbage from deletions and overwrites, which adds at most half as much again. It is equal on replicas with
-    /// equal <see cref="Applied"/>.
+    /// The approximate memory used by keys, values, leases, and users and roles beyond the first hundred or so. It
+    /// excludes key history, which has its own limit, and the garbage from deletions and overwrites, which adds at most
+    /// half as much again. It is equal on replicas with equal <see cref="Applied"/>.
     /// </summary>
-    public long Bytes => _keys.Keys.Bytes + _leases.Count * LeaseTable.BytesOfLease;
+    public long Bytes => _keys.Keys.Bytes + _leases.Count * LeaseTable.BytesOfLease + _access.QuotaBytes;
 
     /// <summary>
     /// A sum over all keys of a hash of key, uid, value and revisions, and over all leases, users and roles: it does
@@ -107,7 +107,7 @@ public sealed partial class KeyValueState
 
     /// <summary>By how much <see cref="Bytes"/> grows at most when the request is applied; 0 if it adds
     /// nothing.</summary>
-    public long RoomFor(WriteRequest request) => WriteSpace.Of(request, _storedLength);
+    public long RoomFor(WriteRequest request) => WriteSpace.Of(request, _storedLength) + _access.SpaceFor(request);
 
     /// <summary>The version of a key, null if it is absent.</summary>
     public Version? Find(Key key) =>

@@ -108,6 +108,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         if (request.Session != share.LastWrite.Session || request.Number <= share.LastWrite.Number) return false;
         if (queue.TryTakeOver(caller, request)) return true;
         if (WriteSpace.OfRequestAlone(request) is not { } space) return false;
+        space += conditions.Status.Access.SpaceFor(request);
         if (Refusal(caller, request, space, conditions) is not null) return false;
         Admit(caller, request, space, conditions);
         return true;

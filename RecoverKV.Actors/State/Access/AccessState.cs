@@ -18,6 +18,9 @@ internal sealed class AccessState
     /// <summary>The lowest id of a user or role from etcd. No write has such a uid.</summary>
     public const long FirstImportedId = 1L << 62;
 
+    // The heap of about a hundred users, which even a full store can add.
+    private const long BesideQuota = 128 * 1024;
+
     private static readonly ImmutableSortedDictionary<string, UserEntry> NoUsers =
         ImmutableSortedDictionary.Create<string, UserEntry>(StringComparer.Ordinal);
 
@@ -53,7 +56,10 @@ internal sealed class AccessState
     public long Revision => _contents.Switch.Revision;
 
     /// <summary>An upper estimate of the heap that it takes, with the decoded permissions.</summary>
-    public long HeldBytes => 8 * _contents.Bytes + 512L * _contents.Records.Count;
+    public long HeldBytes => HeapOf(_contents.Bytes, _contents.Records.Count);
+
+    /// <summary>The part of it that counts toward the memory quota.</summary>
+    public long QuotaBytes => Math.Max(0, HeldBytes - BesideQuota);
 
     /// <summary>The users by their names.</summary>
     public ImmutableSortedDictionary<string, UserEntry> Users => _contents.Users;
@@ -69,6 +75,17 @@ internal sealed class AccessState
 
     /// <summary>The size of all records.</summary>
     public long Bytes => _contents.Bytes;
+
+    /// <summary>By how much a request can grow <see cref="QuotaBytes"/> at most. The reset of root's password needs no
+    /// space.</summary>
+    public long SpaceFor(WriteRequest request)
+    {
+        if (request.Command is not ChangeAccess change) return 0;
+        var adds = change.Action is AccessAction.AddUser or AccessAction.AddRole or AccessAction.GrantPermission
+            || change is { Action: AccessAction.GrantRole, Role: not Principal.Root };
+        var most = HeapOf(request.Encoded.Length + 16, 1);
+        return adds && HeldBytes + most > BesideQuota ? most : 0;
+    }
 
     /// <summary>Returns a copy with this record, which replaces any record with the same id.</summary>
     /// <exception cref="FormatException">The record is malformed.</exception>
@@ -103,6 +120,8 @@ internal sealed class AccessState
         (_last is { } last && ReferenceEquals(last.Principal, principal)
             ? last
             : _last = new Resolved(principal, Resolve(principal))).Rights;
+
+    private static long HeapOf(long bytes, int records) => 8 * bytes + 512L * records;
 
     private Rights? Resolve(Principal? principal)
     {

@@ -6,9 +6,9 @@ namespace RecoverKV.Actors.State;
 /// <summary>
 /// R9: the stored responses of one session, sorted by request number. Clients choose the numbers freely, so memory use
 /// depends only on the count. Appending and removing the lowest are cheap; inserting in the middle shifts the higher
-/// ones. Not thread-safe.
+/// ones. It is a field of its session, which saves an object for each, and must not be copied. Not thread-safe.
 /// </summary>
-internal sealed class NumberedAnswers
+internal struct NumberedAnswers()
 {
     private WriteAnswer[] _answers = [];
     private int _from;
@@ -19,11 +19,11 @@ internal sealed class NumberedAnswers
     public int Count { get; private set; }
 
     /// <summary>The response with the lowest number, which must exist.</summary>
-    public WriteAnswer Lowest =>
+    public readonly WriteAnswer Lowest =>
         Count > 0 ? _answers[_from] : throw new InvalidOperationException("the session has no stored response");
 
-    /// <summary>The heap that this object takes, without the responses.</summary>
-    public long HeldBytes => 40 + StoredAnswer.ArrayBytes(8 * _answers.Length);
+    /// <summary>The heap that its array takes.</summary>
+    public readonly long HeldBytes => _answers.Length == 0 ? 0 : StoredAnswer.ArrayBytes(8 * _answers.Length);
 
     /// <summary>The lowest response that has previous versions; null if none has.</summary>
     public WriteAnswer? LowestWithPrevious()
@@ -38,12 +38,12 @@ internal sealed class NumberedAnswers
     }
 
     /// <summary>Replaces the response that has the same number.</summary>
-    public void Replace(WriteAnswer answer) => _answers[At(answer.Number)] = answer;
+    public readonly void Replace(WriteAnswer answer) => _answers[At(answer.Number)] = answer;
 
-    public WriteAnswer? Find(long number) =>
+    public readonly WriteAnswer? Find(long number) =>
         At(number) is var at && at < _from + Count && _answers[at].Number == number ? _answers[at] : null;
 
-    public WriteAnswer[] ToArray() => _answers.AsSpan(_from, Count).ToArray();
+    public readonly WriteAnswer[] ToArray() => _answers.AsSpan(_from, Count).ToArray();
 
     /// <summary>Adds a response whose number is not stored yet.</summary>
     public void Add(WriteAnswer answer)
@@ -64,7 +64,7 @@ internal sealed class NumberedAnswers
     }
 
     // The first index whose response has this number or a higher one.
-    private int At(long number)
+    private readonly int At(long number)
     {
         int low = _from, high = _from + Count;
         // A new number is usually the highest.

@@ -8,9 +8,9 @@ namespace RecoverKV.Actors.State;
 internal sealed class Session(long id)
 {
     // The heap of this object and of its node.
-    private const long OwnBytes = 104 + 48;
+    private const long OwnBytes = 120 + 48;
 
-    private readonly NumberedAnswers _answers = new();
+    private NumberedAnswers _answers = new();
     private ForgottenAnswers? _forgotten;
     private long _answerBytes, _previousBytes;
 

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Memory;
@@ -43,6 +44,41 @@ public sealed class MemoryAccountSpec
                 }
             },
             iter: 100);
+
+    [Theory]
+    [InlineData(256)]
+    [InlineData(512)]
+    [InlineData(2048)]
+    [InlineData(32 * 1024)]
+    public void The_most_spaces_fit_with_the_most_vanished_sessions_in_each(int limit)
+    {
+        var sessions = new SessionTable(SessionLimits.Standard, 1 << 20) { MemoryLimit = 0 };
+        for (var uid = 1L; uid <= 4 * SessionLimits.Standard.Sessions; uid += 4)
+        {
+            sessions.Open(new Uid(uid));
+            for (var n = 1; n < 4; n++) sessions.Keep(new WriteAnswer(uid, n, WriteStatus.Done, uid + n, []));
+        }
+
+        var (settings, account) = Node(limit);
+        var use = new MemoryUse(0, 2 * MiB, MiB) { Compactable = 2 * MiB, IsInSync = true };
+        List<MemoryClaim> spaces = [account.OpenDefault()];
+        while (account.SharedFree >= settings.Memory.Limits.BusyReplica)
+        {
+            spaces.Add(account.Open());
+            spaces[^1].Hold(new(0) { IsInSync = true }, MiB, hasServed: true);
+        }
+
+        use = use with { Results = sessions.HeldBytes };
+        foreach (var space in spaces) space.Hold(use, MiB, hasServed: true);
+
+        foreach (var space in spaces)
+        {
+            for (var held = use; space.Hold(held, MiB, hasServed: true).HasExcessHistory;)
+                held = held with { History = held.History / 2, Compactable = held.History / 2 };
+        }
+
+        Assert.InRange(account.Figures.Used, 0, account.Figures.Limit);
+    }
 
     [Fact]
     public void Buffers_get_what_the_data_leaves_and_never_less_than_their_floors()

@@ -37,6 +37,28 @@ public sealed class QuotaSpec
     }
 
     [Fact]
+    public void A_full_store_takes_its_first_users_and_more_only_within_its_quota()
+    {
+        var (kit, uid) = (Sequencer(log: 1, options: Quota(0)), 1L);
+        foreach (var node in new[] { 2, 3 }) kit.Receive(node, Ack(kit, 2, round: 1, contiguous: 1));
+        WriteStatus Change(AccessAction action, string user)
+        {
+            var command = new ChangeAccess(action) { User = user };
+            var answer = kit.Submit(Ann, WriteRequestCodec.Create(1, uid + 1, 0, [], command: command))
+                .OfType<Effect.AnswerWrite>().SingleOrDefault();
+            return (answer ?? kit.AllAcknowledge(++uid).OfType<Effect.AnswerWrite>().Single()).Answer.Status;
+        }
+
+        var users = Enumerable.Range(0, 1000).TakeWhile(i => Change(AccessAction.AddUser, $"u{i}") == WriteStatus.Done);
+
+        Assert.InRange(users.Count(), 100, 300);
+        Assert.Equal(WriteStatus.Full, Change(AccessAction.AddUser, "one more"));
+        Assert.Equal(0, kit.Core.State.Bytes);
+        Assert.Equal(WriteStatus.Done, Change(AccessAction.SetPassword, "u0"));
+        Assert.Equal(WriteStatus.Done, Change(AccessAction.DeleteUser, "u0"));
+    }
+
+    [Fact]
     public void Deletions_are_taken_and_make_room()
     {
         var kit = Sequencer(log: 1, options: Quota(2 * KeyBytes));
