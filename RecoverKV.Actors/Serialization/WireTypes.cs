@@ -10,16 +10,16 @@ namespace RecoverKV.Actors.Serialization;
 internal static class WireTypes
 {
     [ThreadStatic]
-    private static WireWriter? _writer;
+    private static WeakReference<WireWriter>? _writer;
 
     /// <summary>
-    /// Returns this thread's reusable writer, cleared, so that encoding allocates only the final array. The writer is
-    /// replaced after a large message, to release its buffer.
+    /// Returns this thread's reusable writer, cleared, so that encoding allocates only the final array. The reference is
+    /// weak, because any thread may encode a large message, and the memory account does not count these buffers.
     /// </summary>
     public static WireWriter Writer()
     {
-        var writer = _writer;
-        if (writer is null || writer.Length > 1024 * 1024) _writer = writer = new WireWriter(4096);
+        var reference = _writer ??= new WeakReference<WireWriter>(null!);
+        if (!reference.TryGetTarget(out var writer)) reference.SetTarget(writer = new WireWriter(4096));
         writer.Clear();
         return writer;
     }
