@@ -60,6 +60,9 @@ internal sealed class FrameLink
     // The objects of a connection, and the buffers of TLS.
     private const int Overhead = 4 * 1024, TlsOverhead = 32 * 1024;
 
+    // The buffer of a shorter write stays with the connection, and is counted, unless memory is short.
+    private const int LongWrite = 32 * 1024;
+
     private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
@@ -384,6 +387,9 @@ internal sealed class FrameLink
                 var sending = _stream.WriteAsync(bytes);
                 if (!sending.IsCompleted && !MayWait()) return;
                 await sending.ConfigureAwait(false);
+                // A socket keeps the buffer of a write alive until the next one. TLS writes from a copy.
+                if ((bytes.Length >= LongWrite || IsShort) && _stream is not SslStream)
+                    await _stream.WriteAsync(ReadOnlyMemory<byte>.Empty).ConfigureAwait(false);
                 if (_budget is not null) Return(bytes.Length);
             }
         }
