@@ -77,6 +77,7 @@ internal sealed class Checkpointer(
 
     // The commands that the writer has not completed yet.
     private int _inFlight;
+    private readonly PartsInFlight _parts = new();
 
     // R13: the first change in the key history of the last checkpoint.
     private long _lastChange = core.State.History.First;
@@ -98,6 +99,9 @@ internal sealed class Checkpointer(
 
     /// <summary>Replaces a damaged journal with the events that a new checkpoint needs.</summary>
     public Action<LogBase>? RewriteJournal { get; init; }
+
+    /// <summary>The memory of the parts that the writer has not completed yet.</summary>
+    public long HeldBytes => _parts.HeldBytes(core.State.History);
 
     /// <summary>Whether no checkpoint is in progress or asked for.</summary>
     public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
@@ -213,7 +217,7 @@ internal sealed class Checkpointer(
     /// <summary>The writer has completed a command and requests more.</summary>
     public void Next(TimeSpan now)
     {
-        _inFlight--;
+        _parts.KeepLast(--_inFlight);
         Resume(now);
     }
 
@@ -224,8 +228,13 @@ internal sealed class Checkpointer(
         var catchesUp = IsOverdue || core.IsDiskFull || _stopAction is not null || _waiting.Count + _asking.Count > 0;
         // At most two parts per call, so that the replica is never blocked for long.
         var wanted = catchesUp ? Math.Min(PartsAhead, _inFlight + 2) : 1;
-        for (; _inFlight < wanted && current.State.Next(PartRecords, PartBytes) is { } part; _inFlight++)
+        while (_inFlight < wanted && !_parts.IsFull && current.State.Next(PartRecords, PartBytes) is { } part)
+        {
+            _inFlight++;
+            _parts.Add(part);
             writer.Tell(new CheckpointWriter.Write(part, IsThrottled: !catchesUp));
+        }
+
         if (_inFlight > 0) return;
         // The checkpoint starts again if its file was found damaged in the meantime, or a large delete has overrun it.
         if ((_isDamaged || current.State.IsOverrun) && !core.IsPaused)
@@ -302,6 +311,7 @@ internal sealed class Checkpointer(
     {
         var wasFull = _current?.State.IsAll ?? true;
         _shrink.Failed();
+        _parts.KeepLast(0);
         core.Checkpoints.Abandon();
         _current = null;
         // Try a full checkpoint. It does not depend on the existing file, which may be damaged or gone, and after large

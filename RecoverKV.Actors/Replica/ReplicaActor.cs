@@ -288,6 +288,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         try
         {
             var use = _core.MemoryUse;
+            use = use with { Queues = use.Queues + (_checkpoints?.HeldBytes ?? 0) };
             if (_replay is not null) _host.Space.Loaded(use);
             else if (_host.Space.Hold(use with { Incoming = _receiver.Bytes }, _owner.Progress.HasServed) is { } grant)
                 _core.Grant(grant);

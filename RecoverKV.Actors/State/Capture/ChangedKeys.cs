@@ -48,8 +48,12 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
     public bool IsOverrun { get; private set; }
 
     /// <summary>The memory that it has.</summary>
-    public long HeldBytes => _deletedBytes + _copies.HeldBytes + _changed.Bytes + _captured.Bytes
-        + (_part is null ? 0 : _partBytes + _part.Keys.Count * (long)BytesOfEmitted);
+    public long HeldBytes => _deletedBytes + _copies.HeldBytes + _changed.Bytes + _captured.Bytes + PartBytes;
+
+    private long PartBytes => _part is null ? 0 : _partBytes + _part.Keys.Count * (long)BytesOfEmitted;
+
+    /// <summary>The deleted keys that wait for the next part, and that the history has freed.</summary>
+    public long BytesFreedBy(History history) => _part?.BytesFreedBy(history) ?? 0;
 
     /// <summary>Called before the key in the slot is overwritten.</summary>
     public void Putting(int slot)
@@ -76,8 +80,13 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
             IsOverrun = true;
         }
 
-        // The history has a copy already.
-        if (IsDue(slot)) Emit(slot, history[change].Before);
+        if (IsDue(slot))
+        {
+            // The history has a copy already.
+            Emit(slot, history[change].Before);
+            _part!.InHistory = (_part.InHistory is (var from, > 0) ? from : history.PositionOf(change), history.End);
+        }
+
         _changed.Remove(slot);
         if (IsAll) return;
         _deleted.Add(keys.Key(slot).ToArray());
@@ -111,6 +120,7 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
             if (looked++ == StepSlots || taken >= records || bytes <= 0 || looked > FarSlots && taken >= FarKeys)
             {
                 _next = keys.Key(slot).ToArray();
+                part.OwnBytes = PartBytes;
                 (_part, _partBytes) = (new StatePart(), 0);
                 return part;
             }
@@ -120,6 +130,7 @@ internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
             taken++;
         }
 
+        part.OwnBytes = PartBytes;
         (_part, _copies, _chunk) = (null, new(), default);
         return part;
     }

@@ -38,7 +38,9 @@ internal sealed class StateCapture
     public bool IsOverrun => _keys.IsOverrun;
 
     /// <summary>The changes that it has yet to emit, and that only it keeps in memory.</summary>
-    public long BytesFreedBy(History history) =>
+    public long BytesFreedBy(History history) => _keys.BytesFreedBy(history) + RowBytesFreedBy(history);
+
+    private long RowBytesFreedBy(History history) =>
         !_history.TryPeek(out var first) || !history.HasFreed(first.Last) ? 0
         : _history.TakeWhile(row => history.HasFreed(row.Last)).Sum(row => (long)row.Bytes.Length);
 
@@ -74,7 +76,7 @@ internal sealed class StateCapture
         if (_isAtHistory && _history.Count == 0) return null;
         var part = new StatePart();
         _isAtHistory = true;
-        for (var bytes = 0L; bytes < most && _history.TryDequeue(out var row); bytes += row.Bytes.Length)
+        for (; part.OwnBytes < most && _history.TryDequeue(out var row); part.OwnBytes += row.Bytes.Length)
             part.History.Add(row);
         return part;
     }

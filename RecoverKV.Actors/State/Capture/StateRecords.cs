@@ -99,6 +99,16 @@ internal sealed class StatePart
     /// <summary>R16: the records of users and roles that were added or changed.</summary>
     public List<AccessRecord> Access { get; init; } = [];
 
+    /// <summary>The memory of its keys and history rows, without <see cref="InHistory"/>. A capture sets it.</summary>
+    public long OwnBytes { get; set; }
+
+    /// <summary>The positions in the key history between which the records of its deleted keys are.</summary>
+    public (long From, long To) InHistory { get; set; }
+
+    /// <summary>The bytes of <see cref="InHistory"/> that the history has freed, and that this part keeps.</summary>
+    public long BytesFreedBy(History history) =>
+        Math.Clamp(history.FreedBytes, InHistory.From, InHistory.To) - InHistory.From;
+
     /// <summary>What its records add to the digest of a state. It must have no <see cref="Rows"/>.</summary>
     public ulong ComputeDigest() => Keys.Select(key => KeySpace.DigestOf(key))
         .Concat(Leases.Select(LeaseTable.DigestOf)).Concat(Access.Select(record => record.Digest))

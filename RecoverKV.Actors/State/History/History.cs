@@ -91,8 +91,11 @@ internal sealed class History
     /// <summary>The approximate size of the changes from <see cref="First"/> on.</summary>
     public long KeptBytes => First > Last ? 0 : BytesFrom(First);
 
-    // Only the last segment grows.
-    private long End => _segments is [.., var last] ? last.Start + last.Used : 0;
+    /// <summary>The position below which the bytes of all changes are freed.</summary>
+    public long FreedBytes => _segments is [var first, ..] ? first.Start : 0;
+
+    /// <summary>The position after the last change. Only the last segment grows.</summary>
+    public long End => _segments is [.., var last] ? last.Start + last.Used : 0;
 
     public long RevisionOf(long number)
     {
@@ -219,10 +222,13 @@ internal sealed class History
         return RevisionOf(low) + (isWhole ? 0 : 1);
     }
 
-    private long BytesFrom(long number)
+    private long BytesFrom(long number) => (Last + 1 - number) * EntryBytes + End - PositionOf(number);
+
+    /// <summary>The bytes of all changes before this one, including those that are freed.</summary>
+    public long PositionOf(long number)
     {
         var entry = At(number);
-        return (Last + 1 - number) * EntryBytes + End - _segments[entry.Segment - _firstSegment].Start - entry.Offset;
+        return _segments[entry.Segment - _firstSegment].Start + entry.Offset;
     }
 
     /// <summary>Compacts the changes below this revision. <see cref="Sweep"/> frees their memory later.</summary>

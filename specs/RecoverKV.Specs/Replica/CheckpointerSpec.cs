@@ -73,6 +73,46 @@ public sealed class CheckpointerSpec : TestKit
         Assert.False(_client.HasMessages);
     }
 
+    [Theory]
+    [InlineData(4000, 2000)]
+    [InlineData(1_500_000, 30)]
+    public void The_parts_that_wait_for_the_writer_are_counted_and_bounded(int valueBytes, int keys)
+    {
+        for (var i = 0; i < keys; i++) _kit.Core.State.Keys.Put($"bulk/{i}", new byte[valueBytes], 300, 1);
+        _checkpointer.Ask(new CheckpointNode(1), _client);
+        _checkpointer.Tick(_kit.Now);
+        _writer.ExpectMsg<CheckpointWriter.Begin>();
+
+        var waiting = new Queue<long>();
+        do
+        {
+            _checkpointer.Next(_kit.Now);
+            while (_writer.HasMessages && _writer.ReceiveOne() is CheckpointWriter.Write write)
+                waiting.Enqueue(write.Part.Bytes - write.Part.Sessions.Sum(session => session.Bytes));
+            Assert.InRange(_checkpointer.HeldBytes, waiting.Sum(), 10 << 20);
+        }
+        while (waiting.TryDequeue(out _));
+        Assert.Equal(0, _checkpointer.HeldBytes);
+    }
+
+    [Fact]
+    public void Deleted_keys_that_wait_for_the_writer_are_counted_once_their_history_is_freed()
+    {
+        var (state, keys) = (_kit.Core.State, _kit.Core.State.Keys);
+        for (var i = 0; i < 2000; i++) keys.Put($"bulk/{i}", new byte[4000], 300, state.Revision);
+        _checkpointer.Ask(new CheckpointNode(1), _client);
+        _checkpointer.Tick(_kit.Now);
+        for (var i = 0; i < 2000; i++) keys.Delete(keys.Keys.Find($"bulk/{i}"), state.Revision);
+        Assert.Equal(0, state.CapturedBytes);
+
+        keys.History.Compact(state.Revision + 1);
+        keys.Sweep(int.MaxValue);
+
+        Assert.InRange(state.CapturedBytes, 7_700_000, 8_300_000);
+        _checkpointer.Next(_kit.Now);
+        Assert.InRange(state.CapturedBytes + _checkpointer.HeldBytes, 7_700_000, 9_000_000);
+    }
+
     [Fact]
     public void It_waits_until_the_peer_is_in_service()
     {
