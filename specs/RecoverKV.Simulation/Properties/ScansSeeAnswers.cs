@@ -39,8 +39,7 @@ internal sealed class ScansSeeAnswers(SimulatedCluster cluster, AnsweredUids ans
         if (reply.Status is ReadStatus.Compacted or ReadStatus.RevisionUnknown)
             CheckRefusal(node, attempt, reply, query);
         if (reply.Status != ReadStatus.Done) return;
-        if (!_scans.TryGetValue(attempt.Operation, out var progress))
-            _scans[attempt.Operation] = progress = new Progress { Floor = attempt.Floor };
+        if (!_scans.TryGetValue(attempt.Operation, out var progress)) _scans[attempt.Operation] = progress = new();
         if (progress.Page == reply.Id) return; // the client has it already
         Hold(reply.Uid >= attempt.Floor && reply.Uid <= Cluster.Committed.Top,
             $"{node.Id} shows uid {reply.Uid} after {attempt.Floor}");
@@ -79,6 +78,8 @@ internal sealed class ScansSeeAnswers(SimulatedCluster cluster, AnsweredUids ans
     public override void OnScanPage(Attempt attempt, ScanReply reply)
     {
         var progress = _scans[attempt.Operation];
+        // The client may take the response to an earlier attempt than the one that was answered first.
+        if (progress.Page is null) progress.Floor = attempt.Floor;
         progress.Page = reply.Id;
         foreach (var item in reply.Items)
         {
