@@ -30,37 +30,12 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>When the replica began to take part.</summary>
     public TimeSpan StartedAt { get; set; }
 
-    /// <summary>R6: <see cref="ProtocolOptions.FetchTimeout"/>, and more where round trips are long.</summary>
-    public TimeSpan FetchTimeout { get; set; } = options.FetchTimeout;
-
-    /// <summary>R1: by how much five round trips to a majority exceed the lease time now, or the
-    /// <see cref="ViewGrace"/> if that is more.</summary>
-    public TimeSpan Slack
-    {
-        get => Times.Max(field, ViewGrace);
-        set;
-    }
-
-    /// <summary>R18: how much longer a live node may take, because nodes are short of CPU time.</summary>
-    public TimeSpan Grace { get; set; }
-
-    /// <summary>R18: the same if the sequencer's node and a majority are alive; otherwise zero.</summary>
-    public TimeSpan ViewGrace { get; set; }
-
-    /// <summary>R18: whether nodes are short of CPU time.</summary>
-    public bool IsLate => Grace > TimeSpan.Zero;
+    /// <summary>The time limits of the current input. Only <see cref="ReplicaCore"/> computes them, and a sequencer
+    /// gets those of its replica.</summary>
+    public TimeLimits Timing { get; set; } = new(options);
 
     /// <summary>R18: whether other nodes may still be starting their replicas, if all have started together.</summary>
     public bool IsStarting => Now - StartedAt < 10 * Options.Lease;
-
-    /// <summary>R18: what lateness adds to the wait for one response.</summary>
-    public TimeSpan ResponseGrace => Grace / 4;
-
-    /// <summary><see cref="ProtocolOptions.ResendInterval"/>, and more while nodes are late.</summary>
-    public TimeSpan ResendInterval => Options.ResendInterval + ResponseGrace;
-
-    /// <summary>R18: for how long the resting replica of a live node may be silent, unless a call needs it.</summary>
-    public TimeSpan HungAfter => 5 * Options.RestInterval + Grace;
 
     /// <summary>What the host must carry out.</summary>
     public List<Effect> Effects { get; } = [];

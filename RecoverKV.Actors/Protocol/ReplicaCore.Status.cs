@@ -53,7 +53,7 @@ public sealed partial class ReplicaCore
     internal TimeSpan RestEndsAt => IsWaiting ? _context.Now : Times.Min(_parts.Rest.OverdueAt, _parts.Upkeep.DueAt);
 
     /// <summary>R18: the time between ticks while nodes are short of CPU time; otherwise zero.</summary>
-    internal TimeSpan LateTick => _context.IsLate ? Options.LateTick : TimeSpan.Zero;
+    internal TimeSpan LateTick => _context.Timing.IsLate ? Options.LateTick : TimeSpan.Zero;
 
     /// <inheritdoc cref="Replication.Rest.IsCutOff"/>
     internal bool IsCutOff(TimeSpan now) => _parts.Rest.IsCutOff && !Serves(now);
@@ -226,7 +226,7 @@ public sealed partial class ReplicaCore
         && (Serves(now) || (!_parts.Log.IsInSync && LastHeartbeat.Epoch == View.Epoch && KnownSequencer(now) != null));
 
     /// <summary>R1: the round trip to a majority, if that lengthens the time limits; otherwise zero.</summary>
-    internal TimeSpan SlowMajority => _context.Slack > _context.ViewGrace ? _parts.Delay.RoundTrip : TimeSpan.Zero;
+    internal TimeSpan SlowMajority => _context.Timing.IsMajoritySlow ? _parts.Delay.RoundTrip : TimeSpan.Zero;
 
     private WriteWait? WritesWaitFor(TimeSpan now) =>
         _parts.Election.AwaitedLease is var (holder, end) && now < end

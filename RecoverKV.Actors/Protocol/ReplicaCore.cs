@@ -128,7 +128,7 @@ public sealed partial class ReplicaCore
     /// replica is idle.</summary>
     public void Tick(TimeSpan now)
     {
-        var isRunning = Begin(now);
+        var isRunning = Begin(now, isTick: true);
         _parts.Forwarding.Tick();
         if (_parts.Service.Mismatch is not null || !isRunning) return;
         if (_parts.Service.DataLoss is not null)
@@ -137,7 +137,6 @@ public sealed partial class ReplicaCore
             return;
         }
 
-        _parts.Delay.Tick(IsResting);
         _parts.Rest.Tick(IsWaiting);
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
@@ -434,9 +433,17 @@ public sealed partial class ReplicaCore
     }
 
     // Begins an input; false if the replica has halted.
-    private bool Begin(TimeSpan now)
+    private bool Begin(TimeSpan now, bool isTick = false)
     {
         _context.Now = now;
+        if (isTick) _parts.Delay.Tick(IsResting);
+        // Between the ticks of a replica that is awake, the measurements are recent enough.
+        if (isTick || IsResting)
+        {
+            var (lateness, isConnected) = _parts.Overload.Measure(_parts.Rest.IsBusy);
+            _context.Timing = new(Options, _parts.Log.LeaseTime, _parts.Delay.RoundTrip, lateness, isConnected);
+        }
+
         return !_parts.Service.IsHalted;
     }
 

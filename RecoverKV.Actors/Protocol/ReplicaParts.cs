@@ -31,7 +31,8 @@ internal sealed class ReplicaParts : IReplicaControl
         Survey = new LeadSurvey(context, Journal, Log);
         Delay = new QuorumDelay(context, Journal, Log);
         var timer = ElectionTimer = new ElectionTimer(context, Log, Delay);
-        Rest = new Rest(context, Log, machine, timer);
+        Overload = new Overload(context, Log, timer);
+        Rest = new Rest(context, Log, machine, timer, Overload);
         Disconnections = new Disconnections(context, Log);
         Disk = new SlowDisk(context, Journal);
         Isolation = new Isolation(context, Log);
@@ -85,6 +86,7 @@ internal sealed class ReplicaParts : IReplicaControl
     public LeadSurvey Survey { get; }
     public ElectionTimer ElectionTimer { get; }
     public QuorumDelay Delay { get; }
+    public Overload Overload { get; }
     public Rest Rest { get; }
     public SlowDisk Disk { get; }
     public Disconnections Disconnections { get; }

@@ -107,7 +107,7 @@ internal sealed class Campaign(
     /// <summary>Whether it has heard nobody for a while. It may be waiting out their pauses, but must not keep them
     /// from electing another node.</summary>
     public bool IsUnanswered => context.Now - Times.Max(_progressAt, delay.RepliedAt) > 3 * _options.Lease
-        + context.Grace;
+        + context.Timing.Grace;
 
     private int Majority => _members.Length / 2 + 1;
 
@@ -120,11 +120,11 @@ internal sealed class Campaign(
         // part has a bound, which doubles with each failure.
         var most = delay.Proven + _options.CampaignTimeout * (2 << Math.Min(failures.Timeouts, 16));
         limit += 3 * Times.Min(delay.WithSync, most);
-        if (context.IsLate && (_view?.InSync ?? []).All(context.IsAlive)) limit += context.Grace;
+        if (context.Timing.IsLate && (_view?.InSync ?? []).All(context.IsAlive)) limit += context.Timing.Grace;
         if (context.Now - _progressAt > limit && !delay.WasPaused) (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
         else if (_view is null) CreateView();
-        if (Failure is null && !IsUnanswered && context.Now - _sentAt >= context.ResendInterval) SendRequests();
+        if (Failure is null && !IsUnanswered && context.Now - _sentAt >= context.Timing.ResendInterval) SendRequests();
     }
 
     /// <summary>Whether its view waits for this node to accept it, while another view could do without.</summary>
@@ -258,12 +258,12 @@ internal sealed class Campaign(
         var isRetry = failures.Synchronizations > 0;
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
         // R18: a node that has lost power counts as alive for a moment, so its silence needs another explanation.
-        var isExplained = context.IsLate || context.IsStarting;
+        var isExplained = context.Timing.IsLate || context.IsStarting;
         var expected = Purpose.Wanted ?? newest.Members.Select(member => member.Node)
             .Where(node => isRetry || node != newest.Sequencer || (isExplained && context.IsAlive(node)));
         bool IsNear(NodeId n) => !disconnections.IsGone(n) && (!timer.HasLostSequencer || newest.InSync.Contains(n));
         NodeId[] missing = [.. expected.Where(node => !HasPromised(node) && (isRetry || IsNear(node)))];
-        if (missing.Any(context.IsAlive)) wait += context.ResponseGrace;
+        if (missing.Any(context.IsAlive)) wait += context.Timing.ResponseGrace;
         return missing.Length > 0 && WaitsForRest(_startedAt, wait);
     }
 
@@ -307,7 +307,7 @@ internal sealed class Campaign(
         // R15: a learner becomes a member only together with being in-sync.
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
-        if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, context.ResendInterval)) return;
+        if (ready.Length < targets.Length && WaitsForRest(_synchronizingSince, context.Timing.ResendInterval)) return;
         (AwaitedLease, _progressAt) = (_leases.Last(from), context.Now);
         if (AwaitedLease is not null) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));

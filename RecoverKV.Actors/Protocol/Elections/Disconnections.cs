@@ -53,7 +53,7 @@ internal sealed class Disconnections(ProtocolContext context, ReplicaLog log)
 
     public void Tick()
     {
-        if (_unverified.Count == 0 || context.Now - _pingedAt < context.ResendInterval) return;
+        if (_unverified.Count == 0 || context.Now - _pingedAt < context.Timing.ResendInterval) return;
         _pingedAt = context.Now;
         foreach (var (node, at) in _unverified)
         {

@@ -49,7 +49,7 @@ internal sealed class Election(
         ? TimeSpan.Zero
         : Times.Min((context.Now - timer.LastHeartbeat) / 8, _options.Lease);
 
-    private bool IsViewSlow => !rest.CoversSilenceAt(context.Now) && (context.Slack > TimeSpan.Zero
+    private bool IsViewSlow => !rest.CoversSilenceAt(context.Now) && (context.Timing.Slack > TimeSpan.Zero
         || (lease.IsEchoLate && context.Now - timer.LastHeartbeat < log.LeaseTime / 4));
 
     private bool MayAwaitStart => _options.Liveness is not null && log.HasView && lease.HeardView is null
@@ -71,7 +71,7 @@ internal sealed class Election(
     public void Tick()
     {
         if (_canvass is { } canvass
-            && context.Now - canvass.StartedAt >= context.ResendInterval + 2 * delay.RoundTrip)
+            && context.Now - canvass.StartedAt >= context.Timing.ResendInterval + 2 * delay.RoundTrip)
         {
             (_canvass, _failedAt) = (null, context.Now);
             if (!leadership.IsLeading)
@@ -83,7 +83,7 @@ internal sealed class Election(
 
         Ping();
         // R18: a campaign that is slow for lack of CPU time keeps its place.
-        if (_campaign?.Age < context.Grace) _options.Campaigns?.Begin(context.Now, _options.Run);
+        if (_campaign?.Age < context.Timing.Grace) _options.Campaigns?.Begin(context.Now, _options.Run);
         _campaign?.Tick();
         ReviewCampaign();
         if (leadership.IsLeading || rest.CoversSilenceAt(context.Now) || !timer.IsDue) return;
@@ -250,13 +250,13 @@ internal sealed class Election(
     {
         if (_campaign is { } campaign)
         {
-            if (campaign.Age >= context.ResendInterval || context.Slack > context.ViewGrace)
-                delay.Ping(Nodes, campaign.IsUnanswered ? Epoch.Zero : campaign.Epoch, context.ResendInterval);
+            if (campaign.Age >= context.Timing.ResendInterval || context.Timing.IsMajoritySlow)
+                delay.Ping(Nodes, campaign.IsUnanswered ? Epoch.Zero : campaign.Epoch, context.Timing.ResendInterval);
             return;
         }
 
         // R18: the nodes have measured this delay already.
-        if (context.IsLate || MayAwaitStart) return;
+        if (context.Timing.IsLate || MayAwaitStart) return;
         var isLate = leadership.IsLeading
             ? context.Now - _failedAt < log.LeaseTime
             : context.Now - timer.LastHeartbeat > 1.5 * log.LeaseTime && !rest.CoversSilenceAt(context.Now)
@@ -332,7 +332,8 @@ internal sealed class Election(
         if (campaign.HasTimedOut) _failures = _failures.With(campaign);
         // The three phases of a campaign and its timeout take up to eight responses.
         var response = Times.Min(delay.Proven, delay.WithSync);
-        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * response) + context.Grace)
+        var limit = Times.Max(2 * log.LeaseTime, 8 * response) + context.Timing.Grace;
+        if (context.Now - leadership.LastView?.QuorumAt <= limit)
         {
             // One member's trouble does not end the tenure. Try again without those that did not respond, and without
             // a change of the membership, which will be asked for again. If the chosen members failed to synchronize,

@@ -36,13 +36,13 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
         + _roundTrips * (_followsSequencer && delay.SincePause >= log.LeaseTime ? delay.Network : delay.RoundTrip);
 
     // R18: the sequencer or the candidate is on a live node, and may only be waiting for CPU time.
-    private bool AwaitsLateNode => context.IsLate
-        && context.Now - Times.Max(_candidateHeardAt, HasLostSequencer ? null : LastHeartbeat) < context.Grace
+    private bool AwaitsLateNode => context.Timing.IsLate
+        && context.Now - Times.Max(_candidateHeardAt, HasLostSequencer ? null : LastHeartbeat) < context.Timing.Grace
         && log.Promised.Candidate != context.Self.Node && context.IsAlive(log.Promised.Candidate);
 
     /// <summary>Whether the candidate that has this replica's promise is still at work.</summary>
     public bool HasLiveCandidateAt(TimeSpan now) =>
-        now - _candidateHeardAt < 2 * (context.ResendInterval + delay.RoundTrip);
+        now - _candidateHeardAt < 2 * (context.Timing.ResendInterval + delay.RoundTrip);
 
     /// <summary>That candidate has sent a sign of life.</summary>
     public void CandidateHeard()

@@ -7,9 +7,6 @@ namespace RecoverKV.Actors.Protocol.Elections;
 /// </summary>
 internal sealed class QuorumDelay(ProtocolContext context, Journal journal, ReplicaLog log)
 {
-    // An echo is two round trips old when it arrives, and three before the next one does.
-    private const int RoundTripsOfPatience = 5;
-
     private readonly Dictionary<NodeId, (ProbeReply Reply, TimeSpan At)> _replies = [];
     private NodeId[] _pinged = [];
     private TimeSpan _pingedAt = Times.Never;
@@ -56,9 +53,6 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
         }
 
         _tickedAt = isResting ? null : context.Now;
-        var roundTrip = RoundTrip;
-        context.FetchTimeout = context.Options.FetchTimeout + 2 * roundTrip;
-        context.Slack = Times.Max(TimeSpan.Zero, RoundTripsOfPatience * roundTrip - log.LeaseTime);
     }
 
     /// <summary>Pings the nodes, at most once in an interval.</summary>

@@ -64,7 +64,7 @@ internal sealed class ForwardedQuestions(ProtocolContext context, ReplicaLog log
     {
         if (!route.TakesQuestions) return;
         var call = question.Call;
-        question.DueAt = context.Now + log.LeaseTime / 2 + context.ResponseGrace;
+        question.DueAt = context.Now + log.LeaseTime / 2 + context.Timing.ResponseGrace;
         (question.SentAfter, question.IsRefused) = (_heartbeats, false);
         route.Send(new Forwarded(call.Principal, new LeaseRequest(id, call.Question, [call.Lease], log.Cluster)));
     }

@@ -111,7 +111,7 @@ internal sealed class WriteOutbox(ProtocolContext context, ReplicaLog log, Seque
                 lane.Queue.Dequeue();
                 Move(write, WriteStage.InFlight);
                 var timeout = log.LeaseTime + TimeSpan.FromMilliseconds(window.BytesInFlight / MinLinkRate);
-                write.LostAt = context.Now + context.ResponseGrace + timeout * ++write.Copies;
+                write.LostAt = context.Now + context.Timing.ResponseGrace + timeout * ++write.Copies;
                 (count, bytes) = (count + 1, bytes + write.Bytes);
                 // This node's log must have what the other nodes decode, and none of the caller's memory.
                 (requests ??= []).Add(route.IsLocal ? WriteRequestCodec.Decode(request.Encoded) : request);

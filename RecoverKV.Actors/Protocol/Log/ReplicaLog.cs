@@ -91,7 +91,7 @@ internal sealed class ReplicaLog
     public TimeSpan LeaseTime => LeaseTimeOf(View);
 
     /// <summary>For how long a response is worth waiting for. No lease and no vote depends on it.</summary>
-    public TimeSpan Patience => LeaseTime + _context.Slack;
+    public TimeSpan Patience => LeaseTime + _context.Timing.Slack;
 
     // R7: committed entries that wait for the disk count too, because a replay applies them before it reaches a drop.
     private Uid Kept => Uid.Max(Applicable, Uid.Min(Committed, Entries.Held.Contiguous));

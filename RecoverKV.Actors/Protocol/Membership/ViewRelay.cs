@@ -13,7 +13,7 @@ internal sealed class ViewRelay(ProtocolContext context, ReplicaLog log, Electio
     {
         // Without addresses, the membership cannot have changed.
         if (context.Options.Addresses.Count == 0 || log.IsRemoved || leadership.HasSequencer) return;
-        var pause = log.LeaseTime + context.Grace;
+        var pause = log.LeaseTime + context.Timing.Grace;
         if (context.Now - timer.LastHeartbeat < log.LeaseTime + pause || context.Now - _askedAt < pause) return;
         _askedAt = context.Now;
         context.SendToOthers(new ViewWanted(log.View.Epoch));

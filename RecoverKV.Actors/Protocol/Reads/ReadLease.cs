@@ -86,7 +86,8 @@ internal sealed class ReadLease(
     public bool IsValidAt(TimeSpan now) => IsFit && now < _until;
 
     /// <summary>Whether it is in-sync, and its view has had a majority as recently as the delays allow.</summary>
-    public bool IsAliveAt(TimeSpan now) => IsFit && (now < _echoedUntil + context.Slack || rest.CoversSilenceAt(now));
+    public bool IsAliveAt(TimeSpan now) =>
+        IsFit && (now < _echoedUntil + context.Timing.Slack || rest.CoversSilenceAt(now));
 
     /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
     /// nothing above the heartbeat's committed uid was committed.</summary>

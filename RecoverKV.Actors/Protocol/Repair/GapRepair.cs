@@ -16,7 +16,7 @@ internal sealed class GapRepair(
     /// <summary>Asks the next peer for some of the missing entries, if any are missing and a fetch is due.</summary>
     public void Continue()
     {
-        fetches.Timeout = context.FetchTimeout;
+        fetches.Timeout = context.Timing.FetchTimeout;
         fetches.Expire(context.Now);
         if (synchronization.Goal is { } election) transfer.YieldTo(election.Donor);
         if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;

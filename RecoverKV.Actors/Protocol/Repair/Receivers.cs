@@ -62,7 +62,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     /// <summary>How many bytes per second clients may write; 0 for any number.</summary>
     public long WriteRate { get; private set; }
 
-    private TimeSpan Patience => StateTransfer.PartTimeouts * context.FetchTimeout;
+    private TimeSpan Patience => StateTransfer.PartTimeouts * context.Timing.FetchTimeout;
 
     /// <summary>Whether a peer depends on the checkpoint.</summary>
     public bool AnyDepends(TimeSpan now) => now < _expectedUntil || (_all.Count > 0 && Current(now).Any());
@@ -75,7 +75,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
 
     /// <summary>A peer has asked for a replaced checkpoint. The new one waits for its next attempt, because under load
     /// it could miss every one.</summary>
-    public void CameTooLate() => _expectedUntil = context.Now + 3 * context.FetchTimeout;
+    public void CameTooLate() => _expectedUntil = context.Now + 3 * context.Timing.FetchTimeout;
 
     public void AskedForPart(MemberId from, StateCursor? after)
     {
@@ -129,7 +129,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
 
             if (Sizes.Journal >= Sizes.Limit / 2) SlowWritersFor(peer);
             // The sender asks, because a peer does not remember its senders across a restart.
-            if (context.Now - peer.QueriedAt < context.FetchTimeout) continue;
+            if (context.Now - peer.QueriedAt < context.Timing.FetchTimeout) continue;
             peer.QueriedAt = context.Now;
             context.Send(node, new StatePage(log.Promised.Epoch, StateTransfer.EndId, null));
         }
@@ -137,7 +137,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
 
     private void SlowWritersFor(Receiver peer)
     {
-        if (context.Now - peer.ProgressAt >= SlowFor * context.FetchTimeout) return;
+        if (context.Now - peer.ProgressAt >= SlowFor * context.Timing.FetchTimeout) return;
         var bytes = Math.Max(
             WritersShare * RecentBytes(peer) / AverageOver, (double)(Sizes.Limit - Sizes.Journal) / RestLastsFor);
         var rate = Math.Max(MinWriteRate, (long)(bytes / context.Options.FetchTimeout.TotalSeconds));

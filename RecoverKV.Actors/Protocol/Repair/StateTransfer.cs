@@ -111,7 +111,7 @@ internal sealed class StateTransfer(
         transfer.Ahead.Enqueue(chunk);
         (transfer.Received, transfer.IsUrgent) = (chunk.Next, message.IsUrgent);
         if (message.NextId < 0 && chunk.Next is not null) Expect(transfer, message.NextId, chunk.Next);
-        else if (transfer.Wait <= context.FetchTimeout)
+        else if (transfer.Wait <= context.Timing.FetchTimeout)
             transfer.Window = Math.Min(transfer.Window + 1, context.Options.FetchesInFlight);
         Advance(transfer);
         if (transfer.Early.Remove(transfer.Id, out var next)) OnStatePage(from, next);
@@ -163,7 +163,7 @@ internal sealed class StateTransfer(
         if (_previous is not null && log.IsInSync) _previous = null;
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
-        var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.FetchTimeout;
+        var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.Timing.FetchTimeout;
         if (log.Contiguous >= transfer.At) Abandon();
         // Without an open request, everything that has arrived waits for the disk.
         else if (transfer.Id == 0) return;
@@ -185,7 +185,7 @@ internal sealed class StateTransfer(
     {
         _notBefore = Times.Min(_notBefore, context.Now + context.Options.FetchTimeout);
         if (_transfer is { Id: not 0 } transfer && transfer.Donor != donor
-            && context.Now - transfer.SilentSince > ElectionTimeouts * context.FetchTimeout)
+            && context.Now - transfer.SilentSince > ElectionTimeouts * context.Timing.FetchTimeout)
             Abandon();
     }
 
@@ -202,7 +202,7 @@ internal sealed class StateTransfer(
     private bool HasSentEntriesRecently(NodeId peer)
     {
         var sentAt = fetches.GaveAt(peer) ?? (log.Base.Applied > Uid.Zero ? _startedAt : null);
-        return context.Now - sentAt <= FirstPartTimeouts * context.FetchTimeout;
+        return context.Now - sentAt <= FirstPartTimeouts * context.Timing.FetchTimeout;
     }
 
     private void Begin(NodeId sender, Uid at)
@@ -252,7 +252,7 @@ internal sealed class StateTransfer(
 
     private void Expect(Transfer transfer, long id, StateCursor? after) =>
         (transfer.Id, transfer.AskedAfter, transfer.Wait, transfer.SentAt) =
-            (id, after, context.FetchTimeout, context.Now);
+            (id, after, context.Timing.FetchTimeout, context.Now);
 
     private void SendRequest(Transfer transfer)
     {

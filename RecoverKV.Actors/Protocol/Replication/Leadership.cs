@@ -172,7 +172,7 @@ internal sealed class Leadership(
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
         quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksHistory, service.IsLeaving,
-        machine.Access, context.Slack, context.Grace);
+        machine.Access, context.Timing);
 
     // R16: a write is refused without a log entry only if a linearizable read would see the same users and roles.
     private WriteAnswer? DenialOf(WriteRequest request) =>

@@ -8,12 +8,12 @@ namespace RecoverKV.Actors.Protocol.Replication;
 /// in service and starts no election, until a call, a peer or a silent node wakes the view. That affects only time.
 /// Not thread-safe.
 /// </summary>
-internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachine machine, ElectionTimer timer)
+internal sealed class Rest(
+    ProtocolContext context, ReplicaLog log, IStateMachine machine, ElectionTimer timer, Overload overload)
 {
     // In lease times: for how long calls must go on to count as steady.
     private const int BusyAfter = 10;
 
-    private readonly Overload _overload = new(context, log, timer);
     private TimeSpan _calledAt = Times.Never;
     private TimeSpan _calledSince = Times.Never;
     private TimeSpan _until = Times.Never;
@@ -24,7 +24,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     public bool IsResting { get; private set; }
 
     /// <summary>Whether most members' nodes have fallen silent.</summary>
-    public bool IsCutOff => _overload.HasLostMajority;
+    public bool IsCutOff => overload.HasLostMajority;
 
     /// <summary>When the next heartbeat of the rest is overdue.</summary>
     public TimeSpan OverdueAt => _until - WakeTime;
@@ -38,6 +38,9 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     /// <summary>Whether a client has needed the view since the start.</summary>
     public bool HasBeenNeeded { get; private set; }
 
+    /// <summary>Whether it has steady calls.</summary>
+    public bool IsBusy => IsCalled && _calledAt - _calledSince > BusyAfter * context.Options.Lease;
+
     private Uid Highest => log.Entries.Held.Highest;
 
     private bool IsCalled => context.Now - _calledAt < context.Options.RestAfter;
@@ -45,7 +48,8 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     private TimeSpan WakeTime => log.LeaseTime / 2;
 
     /// <summary>Whether the sequencer counts as alive without heartbeats: the view rests, or is waking.</summary>
-    public bool CoversSilenceAt(TimeSpan now) => _epoch == log.Promised.Epoch && now < _until + context.ViewGrace;
+    public bool CoversSilenceAt(TimeSpan now) =>
+        _epoch == log.Promised.Epoch && now < _until + context.Timing.ViewGrace;
 
     public void OnHeartbeat(Heartbeat heartbeat)
     {
@@ -85,7 +89,7 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     public void SequencerSought()
     {
         HasBeenNeeded = true;
-        if (context.Now >= _heartbeatDueAt + context.ViewGrace) Wake(context.Nodes);
+        if (context.Now >= _heartbeatDueAt + context.Timing.ViewGrace) Wake(context.Nodes);
     }
 
     /// <summary>The sequencer is gone, so there is nothing to wake.</summary>
@@ -96,11 +100,10 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     public void Tick(bool isWaiting)
     {
         var now = context.Now;
-        _overload.Update(isBusy: IsCalled && _calledAt - _calledSince > BusyAfter * context.Options.Lease);
         _waitingSince = isWaiting ? _waitingSince ?? now : null;
-        if (now - _waitingSince >= context.ResendInterval) Called();
+        if (now - _waitingSince >= context.Timing.ResendInterval) Called();
         if (!IsResting || (now < OverdueAt && !IsCutOff)) return;
-        var excused = Times.Min(context.AliveFor(log.View.Sequencer), _heartbeatDueAt + context.HungAfter - now);
+        var excused = Times.Min(context.AliveFor(log.View.Sequencer), _heartbeatDueAt + context.Timing.HungAfter - now);
         // A node's time shrinks again when a lateness ends.
         excused = Times.Min(excused, context.Options.RestInterval);
         if (excused > TimeSpan.Zero && !IsCutOff) _until = now + excused + WakeTime;
@@ -116,7 +119,6 @@ internal sealed class Rest(ProtocolContext context, ReplicaLog log, IStateMachin
     {
         if (!IsResting) return;
         (IsResting, _until) = (false, context.Now + WakeTime);
-        _overload.Update(isBusy: false);
         timer.Reset(sooner: log.LeaseTime - WakeTime);
         foreach (var node in nodes) context.Send(node, new Probe(Epoch.Zero, 0));
     }

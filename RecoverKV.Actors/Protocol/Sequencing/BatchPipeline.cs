@@ -51,7 +51,8 @@ internal sealed class BatchPipeline(
     /// rest.</summary>
     public bool IsQuiet => Committed == Last
         || (followers.Own.MayRest && Committed.Next == Last && _inFlight.TryPeek(out var only)
-            && LeaseClock.IsEntry(only.Batch.Requests[^1]) && context.Now - only.SentAt < context.ResendInterval);
+            && LeaseClock.IsEntry(only.Batch.Requests[^1])
+            && context.Now - only.SentAt < context.Timing.ResendInterval);
 
     /// <summary>Sends as many batches as may be sent now.</summary>
     public void Send()
@@ -152,7 +153,7 @@ internal sealed class BatchPipeline(
     {
         if (follower.Contiguous >= Last) return false;
         var inTransit = TimeSpan.FromMilliseconds((BytesInFlight << follower.Resends) / MinLinkRate);
-        var timeout = context.ResendInterval + inTransit;
+        var timeout = context.Timing.ResendInterval + inTransit;
         var hasGap = follower.Highest > follower.Contiguous;
         return context.Now - follower.ResentAt >= timeout
             && context.Now - follower.ProgressAt >= (hasGap ? inTransit : timeout);

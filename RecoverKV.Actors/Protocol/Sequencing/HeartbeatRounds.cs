@@ -53,7 +53,7 @@ internal sealed class HeartbeatRounds(ProtocolContext context, View view, Follow
         if (!view.HasMember(follower.Member) || ack.Round > Round) return;
         _acknowledged[follower.Member] = Math.Max(ack.Round, _acknowledged.GetValueOrDefault(follower.Member));
         while (HasQuorum(CompletedRound + 1)) (QuorumAt, CompletedRound) = (context.Now, CompletedRound + 1);
-        var gap = (leaseTime + context.Slack) / 2;
+        var gap = (leaseTime + context.Timing.Slack) / 2;
         foreach (var member in followers.All)
         {
             IsEchoAwaited |= member.EchoBefore(CompletedRound, gap)

@@ -38,7 +38,8 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
     public void Send(LedView view, bool isQuiet)
     {
         if (view.Followers.Own.MayRest) view.Followers.ForgetSilent(2 * view.SilenceLimit);
-        var rests = isQuiet && context.Now >= _awakeUntil && (context.Slack == TimeSpan.Zero || context.IsLate);
+        var rests = isQuiet && context.Now >= _awakeUntil
+            && (context.Timing.Slack == TimeSpan.Zero || context.Timing.IsLate);
         foreach (var follower in view.Followers.All) rests &= follower.MayRest && IsPresent(view, follower);
         if (IsResting && !rests) _firstRound = view.Rounds.Round + 1;
         if (IsResting) pace.SkipRound();
@@ -66,6 +67,6 @@ internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pac
         var missed = view.Rounds.Round - follower.Round;
         var silence = missed * (IsResting ? _options.RestInterval : _options.HeartbeatInterval);
         return missed == 0 || (follower.Round >= _firstRound && !follower.IsDisconnected
-            && silence < context.HungAfter && context.IsAlive(follower.Member.Node));
+            && silence < context.Timing.HungAfter && context.IsAlive(follower.Member.Node));
     }
 }

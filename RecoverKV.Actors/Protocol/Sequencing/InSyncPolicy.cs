@@ -102,7 +102,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         var own = view.Followers.Own;
         // A survey is the better judge, but takes longer.
         var inTurn = holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero;
-        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.IsLate || context.Now < _nextHandoverAt) return false;
+        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.Timing.IsLate || context.Now < _nextHandoverAt)
+            return false;
         var successor = view.Followers.All.ToArray()
             .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
             .Where(f => inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own))
@@ -124,13 +125,14 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble or slow peers keeps its role
     /// without a majority. If the others can hear it all the same, they need its silence to elect another.</summary>
     public bool ShouldKeepSilent(LedView view) =>
-        (long)((context.Now - view.Rounds.QuorumAt - context.Grace) / view.LeaseTime) % 6 >= 3;
+        (long)((context.Now - view.Rounds.QuorumAt - context.Timing.Grace) / view.LeaseTime) % 6 >= 3;
 
     /// <summary>Why the sequencer should step down; null if it should not.</summary>
     public string? ReasonToResign(LedView view, ReplicaStatus replica)
     {
         // A node whose disk accepts nothing can neither be elected again nor vote, so it keeps its role.
-        if (context.Now - view.Rounds.QuorumAt > 2 * (view.LeaseTime + context.Slack) && replica.DiskTrouble is null)
+        if (context.Now - view.Rounds.QuorumAt > 2 * (view.LeaseTime + context.Timing.Slack)
+            && replica.DiskTrouble is null)
             return "it cannot reach a majority";
         var own = view.Followers.Own;
         if (!IsStalled(view, own, replica.DiskTrouble is not null) && !holdUps.IsHoldingUp(view, own)) return null;
@@ -172,11 +174,11 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     private bool IsSilent(LedView view, FollowerProgress follower) =>
         follower != view.Followers.Own
         && (follower.HasLeft || context.Now - follower.HeardAt > view.SilenceLimit || IsStalled(view, follower)
-            || (context.IsLate && context.Now - follower.HeardAt > _options.SilenceLimit
+            || (context.Timing.IsLate && context.Now - follower.HeardAt > _options.SilenceLimit
                 && !context.IsAlive(follower.Member.Node)));
 
     // R18: an overload drops no member for its pace. An idle view also takes one back, because it cannot rest without.
-    private bool IsExcused(LedView view, FollowerProgress follower) => context.IsLate && !follower.IsDisconnected
+    private bool IsExcused(LedView view, FollowerProgress follower) => context.Timing.IsLate && !follower.IsDisconnected
         && (follower.IsInSync || view.Followers.Own.MayRest) && context.IsAlive(follower.Member.Node);
 
     // The member responds, but its disk completes no write, so nothing is committed.

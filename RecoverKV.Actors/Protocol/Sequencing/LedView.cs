@@ -32,7 +32,7 @@ internal sealed class LedView
     public TimeSpan LeaseTime { get; }
 
     /// <summary>R8: for how long a member may be silent.</summary>
-    public TimeSpan SilenceLimit => _context.Options.SilenceLimit + _context.Slack;
+    public TimeSpan SilenceLimit => _context.Options.SilenceLimit + _context.Timing.Slack;
 
     /// <summary>When it became active.</summary>
     public TimeSpan ActiveAt { get; }
@@ -73,7 +73,7 @@ internal sealed class LedView
     {
         var round = Batches.Round = Rounds.BeginRound(rest);
         // R18: without writes there is no delay to measure, and a survey would only add to an overload.
-        if (_context.IsLate || (Followers.Own.MayRest && !Followers.HasLearner)) pace.SkipRound();
+        if (_context.Timing.IsLate || (Followers.Own.MayRest && !Followers.HasLearner)) pace.SkipRound();
         else pace.BeginRound(this, round);
         _committedAtRounds.Enqueue(Batches.Committed);
         if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();

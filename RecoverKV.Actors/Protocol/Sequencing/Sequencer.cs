@@ -80,7 +80,7 @@ internal sealed class Sequencer
     public TimeSpan NextRoundAt => _active?.Rounds.NextRoundAt ?? _context.Now;
 
     /// <inheritdoc cref="ReplicaCore.LateTick"/>
-    public TimeSpan LateTick => _replica.Grace > TimeSpan.Zero ? _context.Options.LateTick : TimeSpan.Zero;
+    public TimeSpan LateTick => _context.Timing.IsLate ? _context.Options.LateTick : TimeSpan.Zero;
 
     /// <summary>Whether a full batch of writes waits for its uids.</summary>
     public bool HasBacklog =>
@@ -145,16 +145,16 @@ internal sealed class Sequencer
                 break;
             case SequencerInput.Applied applied:
                 // One message carries both, so that each write counts either as in flight or as stored.
-                _replica = applied.Status;
+                Take(applied.Status);
                 foreach (var (request, answer) in applied.Writes) _queue.Complete(request, answer);
                 break;
             case SequencerInput.LookedUp lookedUp:
-                _replica = lookedUp.Status;
+                Take(lookedUp.Status);
                 _admission.LookedUp(lookedUp.Results, Conditions);
                 _active?.Batches.Send();
                 break;
             case SequencerInput.StatusChanged changed:
-                _replica = changed.Status;
+                Take(changed.Status);
                 if (_active is not null && _replica.DiskTrouble is not null) RefuseIfBlocked(_active);
                 break;
             case SequencerInput.Propose proposal when _active is { } view:
@@ -180,7 +180,7 @@ internal sealed class Sequencer
     /// <param name="isHeartbeatDue">Whether the host times the heartbeats. Its timer may fire a moment early.</param>
     public void Tick(TimeSpan now, bool isHeartbeatDue = false)
     {
-        (_context.Now, _context.Slack, _context.Grace) = (now, _replica.Slack, _replica.Grace);
+        _context.Now = now;
         if (_active is not { } view) return;
         _holdUps.Tick(view, _heartbeats.Elapse(view));
         if (!IsQuiet) _heartbeats.Wake(view);
@@ -208,13 +208,16 @@ internal sealed class Sequencer
         if (!_policy.TryChangeView(view, _replica)) _promotions.TryAdvance(view, _replica);
     }
 
+    private void Take(ReplicaStatus status) => (_replica, _context.Timing) = (status, status.Timing);
+
     private void Lead(SequencerInput.Lead lead)
     {
         var previous = _latest;
         _context.Follow(lead.View);
         var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
         var view = _active = _latest = new LedView(_context, _queue, lead, committed);
-        (_header, _replica) = (lead.Header, lead.Status);
+        _header = lead.Header;
+        Take(lead.Status);
         ReportStatus(view);
         if (lead.SlowPredecessor is not null) _policy.NoteSlowPredecessor();
         if (previous is not null) _holdUps.BeginView(previous, lead.View);

@@ -93,11 +93,10 @@ internal abstract record SequencerInput
 /// <param name="LacksHistory">R13: whether the log has yet to say where the key history begins.</param>
 /// <param name="IsLeaving">R8: whether the node is shutting down.</param>
 /// <param name="Access">R16: the users and roles that it has applied.</param>
-/// <param name="Slack">Its <see cref="ProtocolContext.Slack"/>.</param>
-/// <param name="Grace">Its <see cref="ProtocolContext.Grace"/>.</param>
+/// <param name="Timing">Its time limits.</param>
 internal readonly record struct ReplicaStatus(
     SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksHistory, bool IsLeaving, AccessState Access,
-    TimeSpan Slack = default, TimeSpan Grace = default);
+    TimeLimits Timing);
 
 /// <summary>What the state machine knows about a request.</summary>
 /// <param name="Answer">Its response if it has been executed or is not permitted; otherwise null.</param>

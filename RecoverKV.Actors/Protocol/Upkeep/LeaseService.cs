@@ -40,7 +40,7 @@ internal sealed class LeaseService(
     /// <summary>Handles a request.</summary>
     public void Ask(ICaller caller, LeaseRequest request)
     {
-        var held = new Held(caller, request, context.Now + MaxHeldTime + context.Slack);
+        var held = new Held(caller, request, context.Now + MaxHeldTime + context.Timing.Slack);
         // A keep-alive that has to wait still counts, because the lease's time keeps running.
         if (IsCounting && machine.Leases.Check(held.Principal, request) is null)
             machine.Leases.TryRenew(context.Now, request);

@@ -26,7 +26,7 @@ internal sealed class Upkeep(
     /// <summary>R18: when the client leases of a view that rests need the next tick.</summary>
     public TimeSpan DueAt { get; private set; } = TimeSpan.MaxValue;
 
-    private TimeSpan? ClockEntryDueIn => machine.Leases.ClockEntryDueIn(context.Now, context.ResponseGrace);
+    private TimeSpan? ClockEntryDueIn => machine.Leases.ClockEntryDueIn(context.Now, context.Timing.ResponseGrace);
 
     private bool IsDiskFull =>
         quota.IsDiskFull || leadership.Status?.Shortages.Any(member => member.Lacks.HasFlag(Lack.Disk)) == true;
@@ -98,7 +98,7 @@ internal sealed class Upkeep(
 
     private TimeSpan SleepTime(bool isResting)
     {
-        var shortest = context.IsLate ? context.Options.LateTick : TimeSpan.Zero;
+        var shortest = context.Timing.IsLate ? context.Options.LateTick : TimeSpan.Zero;
         if (!isResting || _clockEntry is not null) return shortest;
         // The next heartbeat comes before this, and brings a tick.
         var longest = context.Options.RestInterval + context.Options.HeartbeatInterval;

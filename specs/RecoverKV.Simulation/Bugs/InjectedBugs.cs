@@ -10,7 +10,7 @@ internal enum InjectedBugs
 
     /// <summary>R5: reads are answered without a lease.</summary>
     [Replace("ReadLease", "now < _until", "true")]
-    [Replace("ReadLease", "now < _echoedUntil + context.Slack", "true")]
+    [Replace("ReadLease", "now < _echoedUntil + context.Timing.Slack", "true")]
     NoLeaseCheck,
 
     /// <summary>R5: a read lease counts from when its grants arrive.</summary>
@@ -161,7 +161,7 @@ internal enum InjectedBugs
     SlowLinkFlooded,
 
     /// <summary>R10: writers are slowed for a receiver that makes no progress.</summary>
-    [Replace("Receivers", "context.Now - peer.ProgressAt >= SlowFor * context.FetchTimeout", "false")]
+    [Replace("Receivers", "context.Now - peer.ProgressAt >= SlowFor * context.Timing.FetchTimeout", "false")]
     StalledReceiverSlows,
 
     /// <summary>R10: a checkpoint is kept for a receiver that has reported the end of its transfer.</summary>
@@ -361,7 +361,7 @@ internal enum InjectedBugs
     CampaignTimeFixed,
 
     /// <summary>R1: the time limits of an active view ignore the measured delays.</summary>
-    [Before("QuorumDelay", "context.Slack = Times.Max(", "if (!BUG)")]
+    [Replace("TimeLimits", "RoundTripsOfPatience * roundTrip", "TimeSpan.Zero")]
     PatienceFixed,
 
     /// <summary>R18: a resting replica counts as holding a read lease.</summary>
@@ -369,7 +369,7 @@ internal enum InjectedBugs
     RestCountsAsLease,
 
     /// <summary>R18: a resting replica never doubts its sequencer.</summary>
-    [Replace("Rest", "now < _until + context.ViewGrace", "now < _until + context.ViewGrace || IsResting")]
+    [Replace("Rest", "now < _until + context.Timing.ViewGrace", "now < _until + context.Timing.ViewGrace || IsResting")]
     [Before("Rest", "(IsResting, _until) = (false, context.Now + WakeTime);", "if (BUG) return;")]
     RestNeverEnds,
 
@@ -411,7 +411,7 @@ internal enum InjectedBugs
     DoubtedLeaseRevived,
 
     /// <summary>R5: a view records a lease time that has grown with the delays.</summary>
-    [After("Campaign", "Lease = _options.Lease", "+ (BUG ? context.Slack : default)")]
+    [After("Campaign", "Lease = _options.Lease", "+ (BUG ? context.Timing.Slack : default)")]
     LeaseTimeStretched,
 
     /// <summary>R11: a view that is not joint admits an incarnation that began during its campaign.</summary>
@@ -459,15 +459,15 @@ internal enum InjectedBugs
     LatenessIgnored,
 
     /// <summary>R18: a late heartbeat ends a rest although its node is alive.</summary>
-    [Replace("ProtocolContext", "5 * Options.RestInterval + Grace", "TimeSpan.Zero")]
+    [Replace("TimeLimits", "5 * options.RestInterval + Grace", "TimeSpan.Zero")]
     LiveNodeSuspected,
 
     /// <summary>R18: a replica keeps resting when most nodes are silent.</summary>
-    [Replace("Rest", "_overload.HasLostMajority", "false")]
+    [Replace("Rest", "overload.HasLostMajority", "false")]
     RestsWhenCutOff,
 
     /// <summary>R18: a keep-alive that gets no response does not end a rest.</summary>
-    [Replace("Rest", "now - _waitingSince >= context.ResendInterval", "false")]
+    [Replace("Rest", "now - _waitingSince >= context.Timing.ResendInterval", "false")]
     KeepAliveNeverWakes,
 
     /// <summary>R18: the time between the ticks of a rest counts as a pause for client leases.</summary>
