@@ -28,6 +28,9 @@ internal sealed record SpaceRuntime(
     /// <inheritdoc cref="ProtocolOptions.Liveness"/>
     public INodeLiveness? Liveness { get; init; }
 
+    /// <summary>What arrives on the connections behind <see cref="Send"/>.</summary>
+    public Network.FrameArrivals? Arrivals { get; init; }
+
     /// <summary>Where its recovery is added to that of other spaces; null if it logs each step.</summary>
     public RecoverySummary.Space? Recovery { get; init; }
 

@@ -185,7 +185,11 @@ internal sealed class SocketTransport : Transport
         {
             Meter = memory.Total?.Peers,
         };
-        var link = new AkkaLink(frames, filter, _local!, remote, Forget) { Traffic = MetricsOf(node).Traffic };
+        var link = new AkkaLink(frames, filter, _local!, remote, Forget)
+        {
+            Traffic = MetricsOf(node).Traffic,
+            Arrivals = _context.Arrivals,
+        };
         _links.TryAdd(link, from);
         if (from is not null) _fromPeers[from] = link;
         if (_ends) link.Disassociate(Ending, _log);

@@ -85,6 +85,7 @@ internal static class LogEvents
     public static readonly LogEventType DigestsDiffer = new(3009, nameof(DigestsDiffer), Warning);
     public static readonly LogEventType StateTransferRestarted = new(3010, nameof(StateTransferRestarted), Warning);
     public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
+    public static readonly LogEventType StateTransferGivenUp = new(3012, nameof(StateTransferGivenUp), Warning);
 
     // Recovery
     public static readonly LogEventType JournalReplayed = new(3100, nameof(JournalReplayed), Information);

@@ -30,6 +30,8 @@ internal sealed class AkkaLink : AssociationHandle, ILinkListener
 
     internal ByteCounts? Traffic { get; init; }
 
+    internal FrameArrivals? Arrivals { get; init; }
+
     /// <summary>The id that the other side has proven.</summary>
     internal string Peer => _filter.Peer;
 
@@ -51,7 +53,11 @@ internal sealed class AkkaLink : AssociationHandle, ILinkListener
     }
 
     // Otherwise Akka takes a large frame over a thin line for silence, and gives the connection up in the midst of it.
-    void ILinkListener.StillComing() => _listener!.Notify(new InboundPayload(Pdu.Heartbeat));
+    void ILinkListener.StillComing()
+    {
+        Arrivals?.Note(Peer);
+        _listener!.Notify(new InboundPayload(Pdu.Heartbeat));
+    }
 
     void ILinkListener.Ended()
     {

@@ -79,6 +79,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>The extra time that connections with slow peers get.</summary>
     public ConnectDelays Delays { get; } = new();
 
+    /// <summary>Shared by the connections of all key spaces.</summary>
+    public FrameArrivals Arrivals { get; } = new();
+
     /// <summary>The largest frame.</summary>
     public int FrameSize => settings.FrameSize;
 

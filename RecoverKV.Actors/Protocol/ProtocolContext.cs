@@ -46,6 +46,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>R18: whether a node is known to be alive, whatever its replica does.</summary>
     public bool IsAlive(NodeId node) => AliveFor(node) > TimeSpan.Zero;
 
+    /// <inheritdoc cref="ProtocolOptions.IsDelivering"/>
+    public bool IsDelivering(NodeId node) => Options.IsDelivering?.Invoke(node) == true;
+
     /// <summary>Takes the nodes and the limits from the view that is accepted or led.</summary>
     public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster
         ? ([.. roster.Named], roster.Limits(Options))

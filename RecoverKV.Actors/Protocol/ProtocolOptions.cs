@@ -162,6 +162,16 @@ public sealed record ProtocolOptions
     /// <summary>Most fetches under way at once, over all peers.</summary>
     public int FetchesInFlight { get; init; } = 4;
 
+    /// <summary>The smallest <see cref="Pace.FlowWindow"/>: a quarter of a second at 1 Mbit/s.</summary>
+    internal long MinWindowBytes { get; init; } = 32 * 1024;
+
+    /// <summary>Whether a message is arriving from a node that takes long on its link; null if the host cannot
+    /// tell.</summary>
+    internal Func<NodeId, bool>? IsDelivering { get; init; }
+
+    /// <summary>R8: keeps <see cref="Pace.SlowUplink.Rate"/> across the restart that ends a state transfer.</summary>
+    internal System.Runtime.CompilerServices.StrongBox<long>? SlowUplink { get; init; }
+
     /// <summary>R11: this replica's disk takes the place of one that had lost its data. So there was a store, and the
     /// replica helps nobody to begin another one.</summary>
     public bool IsSuccessor { get; init; }

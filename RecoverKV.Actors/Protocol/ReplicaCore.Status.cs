@@ -216,6 +216,7 @@ public sealed partial class ReplicaCore
             ?? _parts.Transfer.Describe(now)
             ?? WritesWaitFor(now)?.ToString()
             ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason())
+            ?? (RepairSource.Receivers.TooSlow is [_, ..] slow ? string.Join("; ", slow.AsEnumerable()) : null)
             ?? (Standing == NodeStanding.Learner && !IsObserver
                 ? "this learner becomes a member when it has caught up"
                 : null);

@@ -140,6 +140,7 @@ public sealed partial class ReplicaCore
         _parts.Rest.Tick(IsWaiting);
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
+        _parts.Uplink.Tick();
         if (Options.StepsOnTick) _parts.Applier.Step();
         _parts.Quota.Tick();
         _parts.Leadership.ReportStatus();

@@ -30,7 +30,8 @@ internal sealed class ReplicaParts : IReplicaControl
         Identity = new PeerIdentity(context, Service, Log);
         Survey = new LeadSurvey(context, Journal, Log);
         Delay = new QuorumDelay(context, Journal, Log);
-        var timer = ElectionTimer = new ElectionTimer(context, Log, Delay);
+        Uplink = new SlowUplink(context, Log);
+        var timer = ElectionTimer = new ElectionTimer(context, Log, Delay, Uplink);
         Overload = new Overload(context, Log, timer);
         Rest = new Rest(context, Log, machine, timer, Overload);
         Disconnections = new Disconnections(context, Log);
@@ -54,7 +55,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership, Forwarding);
 
         // Repair.
-        var fetches = new FetchTracker(context.Options);
+        var fetches = new FetchTracker(context);
         Acknowledger = new Acknowledger(context, Journal, Log, Leadership, Forwarding);
         Synchronization = new Synchronization(context, Journal, Log);
         var receivers = new Receivers(context, Log, Checkpoints, Quota);
@@ -74,7 +75,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
-            Acknowledger, Gaps, Recovery, Election, Rest, Notes, receivers);
+            Acknowledger, Gaps, Recovery, Election, Rest, Notes, receivers, Uplink);
     }
 
     public ServiceState Service { get; } = new();
@@ -86,6 +87,7 @@ internal sealed class ReplicaParts : IReplicaControl
     public LeadSurvey Survey { get; }
     public ElectionTimer ElectionTimer { get; }
     public QuorumDelay Delay { get; }
+    public SlowUplink Uplink { get; }
     public Overload Overload { get; }
     public Rest Rest { get; }
     public SlowDisk Disk { get; }

@@ -160,12 +160,8 @@ internal sealed class Checkpointer(
     // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
     private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull) && !AwaitsReceiver(now)
+        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull) && !core.RepairSource.Receivers.AnyAdvances(now)
         || core.IsDiskFull && _hasKeptEntries && !IsBeingRead(now);
-
-    // Slowed writers let a peer finish within twice the limit. A sequencer of 0.5.0 does not slow them.
-    private bool AwaitsReceiver(TimeSpan now) =>
-        Bytes / 2 < _policy.JournalLimit(_fileBytes) && core.RepairSource.Receivers.AnyAdvances(now);
 
     private bool IsBeingRead(TimeSpan now) => IsHeldForArchive || core.RepairSource.IsCheckpointInUse(now);
 

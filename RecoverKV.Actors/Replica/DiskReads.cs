@@ -32,7 +32,7 @@ internal sealed class DiskReads(
     // A thousand small records: while a part is encoded, this node does nothing else, and writes wait for it.
     private int PartBytes => Math.Min(core.Options.FetchBytes, 128 * 1024);
 
-    // Each part costs the peer a transaction. A link must carry one within a fetch timeout.
+    // Each part costs the peer a transaction.
     private int PeerPartBytes => load.IsPresent && !core.RepairSource.Receivers.AreUrgent
         ? Math.Min(core.Options.FetchBytes, 256 * 1024)
         : core.Options.FetchBytes;
@@ -70,7 +70,8 @@ internal sealed class DiskReads(
     {
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
-        var (store, request, bytes) = (folder.Store, serve.Request, PeerPartBytes);
+        var (store, request) = (folder.Store, serve.Request);
+        var bytes = Math.Min(PeerPartBytes, core.RepairSource.BytesFor(request.MaxBytes));
         OwnThread.Run(() => CheckpointReader.Parts(store, request.At, request.After, bytes, inRows: true)
                 .Take(1 + request.More).Select(part => part.Chunk).ToList())
             .PipeTo(self, success: parts => new StateRead(serve, parts), failure: e => new Failed(e, true));

@@ -104,6 +104,7 @@ internal sealed class NodeReport(
         CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
         CheckpointUid = core.Checkpoints.SavedUid.Value,
         TransferProgress = core.TransferShare,
+        SlowMembers = core.RepairSource.Receivers.TooSlow,
         Reads = metrics.Totals(RequestKind.Read, RequestKind.Scan),
         Writes = metrics.Totals(RequestKind.Write),
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],

@@ -109,6 +109,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         var options = settings.ProtocolOptions(_self.Incarnation, run, (ulong)Random.Shared.NextInt64());
         var share = DiskQuota.ShareOf(folder.Path, settings.Quota.Disk);
         _checkpoint = settings.Checkpoint with { Bytes = Math.Min(settings.Checkpoint.Bytes, share) };
+        var storage = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
         _options = options with
         {
             LogBytesKept = Math.Min(options.LogBytesKept, share),
@@ -119,12 +120,15 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             EmbedsSequencer = false,
             Campaigns = _host.Runtime.Campaigns,
             Liveness = _host.Runtime.Liveness,
+            IsDelivering = (_host.Runtime.Arrivals ?? ListenerContext.Of(Context.System)?.Arrivals) is { } arrivals
+                ? arrivals.IsDelivering
+                : null,
+            SlowUplink = storage.SlowUplink,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,
         };
         (_core, _replay) = (new ReplicaCore(_options), new JournalReplay(folder));
-        var storage = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
         _storeWriter = Context.ActorOf(
             Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId, storage))
                 .WithDispatcher(AkkaConfig.StoreDispatcher),

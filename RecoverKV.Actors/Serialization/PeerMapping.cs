@@ -51,6 +51,8 @@ internal static class PeerMapping
             Version = m.Version,
             LeadCost = m.LeadCost.Ticks,
             WriteRate = m.WriteRate,
+            SlowUplink = m.SlowUplink,
+            IsReceiving = m.IsReceiving,
             UsesShortLease = m.UsesShortLease,
             MayRest = m.MayRest,
         },
@@ -83,7 +85,13 @@ internal static class PeerMapping
             Lease = m.Lease.Ticks,
             LeaseFrom = m.Clock.Ticks,
         },
-        Probe m => new Peer.Probe { Epoch = m.Epoch.Value, Number = m.Number, Clock = m.Clock.Ticks },
+        Probe m => new Peer.Probe
+        {
+            Epoch = m.Epoch.Value,
+            Number = m.Number,
+            Clock = m.Clock.Ticks,
+            Padding = m.Padding == 0 ? ByteString.Empty : Protobuf.Wrap(new byte[m.Padding]),
+        },
         ProbeReply m => new Peer.ProbeReply
         {
             Epoch = m.Epoch.Value,
@@ -99,6 +107,7 @@ internal static class PeerMapping
             Id = m.Id,
             First = m.Range.First.Value,
             Last = m.Range.Last.Value,
+            MaxBytes = m.MaxBytes,
         },
         Compacted m => new Peer.Compacted { Epoch = m.Epoch.Value, Id = m.Id, Checkpoint = m.Checkpoint.Value },
         FetchState m => new Peer.FetchState
@@ -109,6 +118,8 @@ internal static class PeerMapping
             After = m.After is { } after ? StateCodec.ToProto(after) : null,
             TakesRows = m.TakesRows,
             More = m.More,
+            MaxBytes = m.MaxBytes,
+            Taken = m.Taken + 1 ?? 0,
         },
         StatePage m => new Peer.StatePage
         {
@@ -117,6 +128,8 @@ internal static class PeerMapping
             Chunk = m.Chunk is { } chunk ? StateCodec.ToProto(chunk) : null,
             NextId = m.NextId,
             IsUrgent = m.IsUrgent,
+            WantsReport = m.WantsReport,
+            Pauses = m.Pauses,
         },
         Hello m => new Peer.Hello
         {
@@ -150,6 +163,8 @@ internal static class PeerMapping
         {
             LeadCost = new TimeSpan(m.LeadCost),
             WriteRate = m.WriteRate,
+            SlowUplink = m.SlowUplink,
+            IsReceiving = m.IsReceiving,
             UsesShortLease = m.UsesShortLease,
             MayRest = m.MayRest,
         },
@@ -162,7 +177,7 @@ internal static class PeerMapping
         "p" when Peer.ProbeReply.Parser.Parse(body) is { Run: not 0 } m =>
             new ConfirmReply(new Epoch(m.Epoch), m.Run, m.Request) { Clock = new(m.LeaseFrom), Lease = new(m.Lease) },
         "P" when Peer.Probe.Parser.Parse(body) is var m =>
-            new Probe(new Epoch(m.Epoch), m.Number) { Clock = new TimeSpan(m.Clock) },
+            new Probe(new Epoch(m.Epoch), m.Number) { Clock = new TimeSpan(m.Clock), Padding = m.Padding.Length },
         "p" when Peer.ProbeReply.Parser.Parse(body) is var m => new ProbeReply(new Epoch(m.Epoch), m.Number)
         {
             Clock = new TimeSpan(m.Clock),
@@ -171,7 +186,10 @@ internal static class PeerMapping
             Uptime = new TimeSpan(m.Uptime),
         },
         "F" when Peer.Fetch.Parser.Parse(body) is var m =>
-            new Fetch(new Epoch(m.Epoch), m.Id, new UidRange(new Uid(m.First), new Uid(m.Last))),
+            new Fetch(new Epoch(m.Epoch), m.Id, new UidRange(new Uid(m.First), new Uid(m.Last)))
+            {
+                MaxBytes = m.MaxBytes,
+            },
         "K" when Peer.Compacted.Parser.Parse(body) is var m =>
             new Compacted(new Epoch(m.Epoch), m.Id, new Uid(m.Checkpoint)),
         "S" when Peer.FetchState.Parser.Parse(body) is var m => new FetchState(
@@ -179,12 +197,16 @@ internal static class PeerMapping
         {
             TakesRows = m.TakesRows,
             More = m.More,
+            MaxBytes = m.MaxBytes,
+            Taken = m.Taken == 0 ? null : m.Taken - 1,
         },
         "s" when Peer.StatePage.Parser.Parse(StateCodec.Bounded(body, Peer.StatePage.ChunkFieldNumber)) is var m =>
             new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null)
             {
                 NextId = m.NextId,
                 IsUrgent = m.IsUrgent,
+                WantsReport = m.WantsReport,
+                Pauses = m.Pauses,
             },
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),

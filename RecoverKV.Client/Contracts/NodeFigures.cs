@@ -84,12 +84,24 @@ internal sealed record NodeFigures
     /// <summary>How much of a peer's state the node has copied, from 0 to 1; null if it copies none.</summary>
     public double? TransferProgress { get; init; }
 
+    /// <summary>The members that copy this node's state over a link that is too slow.</summary>
+    public IReadOnlyList<SlowMember> SlowMembers { get; init; } = [];
+
     /// <summary>The reads and scans that the node's process has served.</summary>
     public RequestTotals Reads { get; init; } = RequestTotals.None;
 
     /// <summary>The writes that the node's process has served. Each counts on the node that its client
     /// called.</summary>
     public RequestTotals Writes { get; init; } = RequestTotals.None;
+}
+
+/// <summary>A member whose link is too slow for it to catch up. The rates are in bytes per second.</summary>
+internal sealed record SlowMember(string Node, long LinkRate, long WriteRate)
+{
+    public static string Show(long rate) => FormattableString.Invariant($"{rate / 1e6:0.00} MB/s");
+
+    public override string ToString() =>
+        $"{Node} cannot catch up: its link carries {Show(LinkRate)}, and clients write {Show(WriteRate)}";
 }
 
 /// <summary>What a node's heap holds for all its key spaces, in bytes.</summary>

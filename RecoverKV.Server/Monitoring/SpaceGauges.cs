@@ -34,6 +34,8 @@ internal sealed class SpaceGauges
         Gauge("revision", null, "The revision.", s => s.Figures is null ? null : s.Status?.Revision);
         Gauge("archive.age", "s", "The age of the newest restorable point. Only the sequencer reports it.",
             s => s.Figures?.Archive?.Age?.TotalSeconds);
+        OfSlowMember("link", "What the link of a member carries that cannot catch up.", slow => slow.LinkRate);
+        OfSlowMember("writes", "What clients write meanwhile.", slow => slow.WriteRate);
         Counter("requests", "Reads and writes.", s => s.Figures?.Reads.Count + s.Figures?.Writes.Count);
         Counter("requests.failed", "Reads and writes that were refused or failed.",
             s => s.Figures?.Reads.Failed + s.Figures?.Writes.Failed);
@@ -60,6 +62,13 @@ internal sealed class SpaceGauges
         // An orphan may have the name of another space.
         void OfPool(string name, string help, Func<SpaceInfo, double?> read) => meter.CreateObservableGauge(
             Prefix + name, () => _pool.SelectMany(named => Measure(named.Key, named.Max(read))), null, help);
+
+        void OfSlowMember(string name, string help, Func<SlowMember, long> read) => meter.CreateObservableGauge(
+            $"{Prefix}slow_member.{name}.bytes_per_second",
+            () => _samples.SelectMany(
+                sample => sample.Figures?.SlowMembers ?? [],
+                (at, slow) => new Measurement<long>(read(slow), new(Label, at.Space), new("member", slow.Node))),
+            null, help);
 
         void Gauge(string name, string? unit, string help, Func<Sample, double?> read) =>
             meter.CreateObservableGauge(Prefix + name, () => Observe(read), unit, help);

@@ -372,6 +372,27 @@ tests:
           - { labels: '{alertname="RecoverKVDiskNearlyFull"}', value: 1 }
           - { labels: '{alertname="RecoverKVFull"}', value: 1 }
 
+  - name: a member's link is too slow, also between two attempts
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x20
+      - series: recoverkv_space_slow_member_link_bytes_per_second{job="recoverkv", instance="a", space="default", member="n3"}
+        values: 1000000x3 stale _ _ 1000000x3 stale
+      - series: recoverkv_space_slow_member_writes_bytes_per_second{job="recoverkv", instance="a", space="default", member="n3"}
+        values: 10000000x3 stale _ _ 10000000x3 stale
+    alert_rule_test:
+      - alertname: RecoverKVMemberLinkTooSlow
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: recoverkv, instance: a, space: default, member: n3, severity: warning }
+            exp_annotations:
+              summary: "n3 cannot catch up in the space default: its link carries 1MB/s, and clients write 10MB/s."
+              action: Give the member a faster link, or reduce the write load until it has caught up.
+              runbook: docs/operate/recovery.md#a-member-has-a-slow-link
+      - alertname: RecoverKVMemberLinkTooSlow
+        eval_time: 18m
+
   - name: data and buffers together fill the heap
     interval: 1m
     input_series:

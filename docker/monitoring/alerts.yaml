@@ -88,6 +88,20 @@ groups:
           action: Start the member if it is down. Otherwise check its disk, CPU and network, or reduce the write load.
           runbook: docs/operate/recovery.md#symptoms-and-actions
 
+      # The metrics are absent while another attempt begins.
+      - alert: RecoverKVMemberLinkTooSlow
+        expr: last_over_time(recoverkv_space_slow_member_link_bytes_per_second[5m])
+        for: 6m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.member }} cannot catch up in the space {{ $labels.space }}: its link carries
+            {{ $value | humanize }}B/s, and clients write
+            {{ with printf "last_over_time(recoverkv_space_slow_member_writes_bytes_per_second{instance=%q, space=%q, member=%q}[5m])"
+            $labels.instance $labels.space $labels.member | query }}{{ . | first | value | humanize }}{{ end }}B/s.
+          action: Give the member a faster link, or reduce the write load until it has caught up.
+          runbook: docs/operate/recovery.md#a-member-has-a-slow-link
+
       # The learners include the observers. A node of 0.2.0 does not report the latter.
       - alert: RecoverKVLearnerNotPromoted
         expr: >-

@@ -37,6 +37,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             + string.Join(", ", Enum.GetNames<Faults>()),
     };
 
+    private readonly Option<bool> _links = new("--links")
+    {
+        Description = "With --seeds or --trace: run only the drill with a slow link, for every seed.",
+    };
+
     private readonly Option<string?> _build = new("--build")
     {
         Description = "With --trace: the build id that reported the seed; another build may not reproduce it.",
@@ -62,7 +67,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         var root = new RootCommand("Deterministic simulation of a RecoverKV cluster.")
         {
-            _seeds, _trace, _mutations, _inject, _bug, _faults, _build, _picture, _failures, _threads,
+            _seeds, _trace, _mutations, _inject, _bug, _faults, _links, _build, _picture, _failures, _threads,
         };
         root.SetAction(Do);
         var parsed = root.Parse(arguments);
@@ -90,11 +95,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         var mode = modes.Where(m => IsGiven(options, m)).ToList() is [var one]
             ? one
             : throw new WrongException("expected exactly one of --seeds, --trace, --mutations and --inject");
-        Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads]
-            : mode == _trace ? [_bug, _faults, _build, _picture]
+        Option[] fitting = mode == _seeds ? [_bug, _faults, _links, _failures, _threads]
+            : mode == _trace ? [_bug, _faults, _links, _build, _picture]
             : mode == _mutations ? [_bug, _threads]
             : [];
-        Option[] others = [_bug, _faults, _build, _picture, _failures, _threads];
+        Option[] others = [_bug, _faults, _links, _build, _picture, _failures, _threads];
         if (others.Except(fitting).FirstOrDefault(o => IsGiven(options, o)) is { } unfit)
             throw new WrongException($"{unfit.Name} cannot be combined with {mode.Name}");
 
@@ -108,7 +113,8 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         if ((mode == _mutations || bug > InjectedBugs.None) && !BugSwitch.Exists)
             throw new WrongException(BugSwitch.Missing);
         if (mode == _mutations) return MutationReport.Run(Threads(options), output, bug) ? 0 : 1;
-        var runner = new SeedRunner(bug ?? InjectedBugs.None, Names<Faults>(options, _faults));
+        var runner = new SeedRunner(
+            bug ?? InjectedBugs.None, Names<Faults>(options, _faults), options.GetValue(_links));
         return mode == _trace ? Trace(options, runner) : Seeds(options, runner);
     }
 
@@ -133,7 +139,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             throw new WrongException($"--seeds {text}: expected FROM..TO or one seed, as whole numbers");
         var threads = Threads(options);
         // The report's command would not repeat a run with a bug or with chosen faults.
-        Action<Totals>? report = IsGiven(options, _bug) || IsGiven(options, _faults)
+        Action<Totals>? report = IsGiven(options, _bug) || IsGiven(options, _faults) || IsGiven(options, _links)
             ? null
             : totals => output.WriteLine(RunReport.Text(first, last, threads, totals));
         return runner.Run(first, last, threads, Count(options, _failures, 1), output, report) ? 0 : 1;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RecoverKV.Simulation.Bugs;
+using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation;
 
@@ -81,6 +82,8 @@ internal static class MutationSearch
         InjectedBugs.ResetsTrusted,
         InjectedBugs.LatenessIgnored,
         InjectedBugs.LiveNodeSuspected,
+        InjectedBugs.RequestedWhileArriving,
+        InjectedBugs.SlowSequencerStays,
     ];
 
     /// <returns>Null if no seed meets it.</returns>
@@ -94,9 +97,16 @@ internal static class MutationSearch
         var found = seeds[runs - 1];
         return new FoundMistake(mistake, found, runs, violation.Property, Run(found, InjectedBugs.None), watch.Elapsed);
 
-        ViolationException? Run(int seed, InjectedBugs bug) =>
-            SeedRunner.RunOne(Scenario.Draw((ulong)seed) with { Drill = DrillFor(mistake) }, bug).Violation;
+        ViolationException? Run(int seed, InjectedBugs bug)
+        {
+            var run = Scenario.Draw((ulong)seed);
+            run = NeedsLinks(mistake) ? run with { SkipsRun = true } : run with { Drill = DrillFor(mistake) };
+            return SeedRunner.RunOne(run, bug).Violation;
+        }
     }
+
+    private static bool NeedsLinks(InjectedBugs bug) =>
+        bug is InjectedBugs.RequestedWhileArriving or InjectedBugs.SlowSequencerStays;
 
     // A drill must not find a bug of safety by the time that it costs.
     private static Drill? DrillFor(InjectedBugs bug) => bug switch
@@ -165,7 +175,11 @@ internal static class MutationSearch
         InjectedBugs.PatienceFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
         InjectedBugs.LeaseForgottenInRestart =>
             IsFrequent(Faults.Reset, run) && run.MajorityReaders < 1 && run.Options.ShortLease >= run.Options.Lease / 2,
-        _ => DrillFor(bug) is not { } drill || drill == run.Drill,
+        InjectedBugs.RequestedWhileArriving =>
+            LinkDrill.After(run).Links is { CarriesWrites: true } plan && plan.ValueBytes > plan.Rate,
+        InjectedBugs.SlowSequencerStays =>
+            LinkDrill.After(run) is { HasDataConnections: true, Links.Whose: SlowLink.Sequencer },
+        _ => DrillFor(bug) is not { } drill || (drill == run.Drill && !run.HasLinkDrill),
     };
 
     // A run with few kinds of faults has many of each.

@@ -33,6 +33,21 @@ public sealed record Scenario
     /// <summary>The drill that follows the run, if any.</summary>
     internal Drill? Drill { get; init; }
 
+    /// <summary>Whether the drill is a <see cref="Cluster.LinkDrill"/> instead, which takes longer.</summary>
+    public bool HasLinkDrill => Seed % 32 == 9 || SkipsRun;
+
+    /// <summary>Whether only that drill runs.</summary>
+    public bool SkipsRun { get; init; }
+
+    /// <summary>The plan of that drill, while it runs.</summary>
+    internal Cluster.LinkPlan? Links { get; init; }
+
+    /// <summary>Whether the nemesis limits the bandwidth of nodes.</summary>
+    public bool HasSlowLinks => Faults is not (Faults.None or Faults.SlowNode) && new Prng(Seed ^ 0xBA2C).Chance(0.15);
+
+    /// <summary>Whether large messages have connections of their own, as in an additional key space.</summary>
+    public bool HasDataConnections { get; init; }
+
     /// <summary>The chance that a process takes no read leases.</summary>
     public double MajorityReaders { get; init; }
 
@@ -140,7 +155,7 @@ public sealed record Scenario
 
     /// <summary>Whether the nodes have a <see cref="SimulatedMemory"/>. It is too small for large values.</summary>
     public bool HasMemoryAccount =>
-        Options.FrameSize == ClientLimits.FrameBytes && new Prng(Seed ^ 0x3E30).Chance(0.15);
+        Options.FrameSize == ClientLimits.FrameBytes && Links is null && new Prng(Seed ^ 0x3E30).Chance(0.15);
 
     /// <summary>Whether each start of a node draws its own quota.</summary>
     public required bool UnequalQuotas { get; init; }
@@ -250,6 +265,7 @@ public sealed record Scenario
             HasOlderNodes = new Prng(seed ^ 0x01DE).Chance(0.2),
             IsShortOfResults = new Prng(seed ^ 0x4E50).Chance(0.2),
             Drill = new Prng(seed ^ 0xD210).Pick(Enum.GetValues<Drill>()),
+            HasDataConnections = new Prng(seed ^ 0xDA7A).Chance(0.3),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),
             Options = new ProtocolOptions
@@ -282,6 +298,7 @@ public sealed record Scenario
                 FetchBytes = Math.Min(
                     tiny ? random.OneOf(1, 300, 100_000) : 512 * 1024, small ? 48 * 1024 : int.MaxValue),
                 FetchesInFlight = random.Between(1, 4),
+                MinWindowBytes = new Prng(seed ^ 0xF10E).OneOf(300, 32 * 1024),
                 FrameSize = small ? ClientLimits.FrameBytesLeast : ClientLimits.FrameBytes,
                 MaxValueBytes = small ? 24 * 1024 : 1024 * 1024,
                 MaxRequestBytes = small ? 32 * 1024 : 2 * 1024 * 1024,

@@ -18,7 +18,8 @@ public sealed record SeedResult(
 internal sealed record Totals(Statistics Statistics, IReadOnlyList<SeedResult> Failures, TimeSpan Elapsed);
 
 /// <summary>Runs many seeds, each on one thread.</summary>
-internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Faults? faults = null)
+internal sealed class SeedRunner(
+    InjectedBugs mutations = InjectedBugs.None, Faults? faults = null, bool onlyLinks = false)
 {
     private readonly Lock _lock = new();
 
@@ -33,14 +34,16 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         ViolationException? violation = null;
         try
         {
-            cluster.Run();
+            if (!scenario.SkipsRun) cluster.Run();
             if (scenario.Drill is not null)
             {
                 var hash = cluster.Trace.Hash;
-                cluster = new SimulatedCluster(DrillRun.After(scenario), trace);
+                var drill = scenario.HasLinkDrill ? LinkDrill.After(scenario) : DrillRun.After(scenario);
+                cluster = new SimulatedCluster(drill, trace);
                 cluster.Trace.Mix(hash);
                 trace?.WriteLine(cluster.Scenario);
-                new DrillRun(cluster).Run();
+                if (drill.Links is { } plan) new LinkDrill(cluster, plan).Run();
+                else new DrillRun(cluster).Run();
             }
         }
         catch (ViolationException e)
@@ -109,7 +112,7 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         return failures.Count == 0;
     }
 
-    private Scenario Draw(ulong seed) => Scenario.Draw(seed, faults: faults);
+    private Scenario Draw(ulong seed) => Scenario.Draw(seed, faults: faults) with { SkipsRun = onlyLinks };
 
     private void Report(SeedResult result, TextWriter output)
     {
@@ -121,6 +124,7 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
             : "specs/injected-bugs.sh";
         output.WriteLine($"again: {command} --trace {result.Seed} --build {BuildId.Value}"
             + (mutations == InjectedBugs.None ? "" : $" --bug \"{mutations}\"")
+            + (onlyLinks ? " --links" : "")
             + (faults is null ? "" : $" --faults \"{faults}\""));
         output.WriteLine();
     }

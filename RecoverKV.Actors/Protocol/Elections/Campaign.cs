@@ -211,13 +211,15 @@ internal sealed class Campaign(
     }
 
     // The longest log comes first, but its owner may be unable to serve it to a majority. Each failure therefore passes
-    // over one more donor, as long as the other promises suffice: the election could have had only those.
+    // over one more donor, as long as the other promises suffice: the election could have had only those. A slow
+    // predecessor is passed over at once.
     private MemberId SelectDonor(MemberId[] donors, Func<MemberId[], bool> hasQuorumWithout)
     {
         MemberId[] ranked = [.. donors.OrderByDescending(member => _promises[member].Contiguous)];
         var choices = 1;
         while (choices < ranked.Length && hasQuorumWithout(ranked[..choices])) choices++;
-        return ranked[failures.Synchronizations % choices];
+        var skipped = ranked[0].Node == Purpose.SlowPredecessor ? 1 : 0;
+        return ranked[(skipped + failures.Synchronizations) % choices];
     }
 
     // R15: the members change only on top of a view that has been active, so at most two sets of members can hold an

@@ -1,10 +1,11 @@
 using RecoverKV.Actors.Protocol.Elections;
+using RecoverKV.Actors.Protocol.Pace;
 
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R1: for how long this replica stays with its sequencer, and when it becomes a candidate. Not
 /// thread-safe.</summary>
-internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, QuorumDelay delay)
+internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, QuorumDelay delay, SlowUplink uplink)
 {
     private readonly ProtocolOptions _options = context.Options;
     private SplitMix64 _random = new(context.Options.Seed);
@@ -27,6 +28,9 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
 
     /// <summary>How many members go first: those between the sequencer and this one in the list.</summary>
     public int Rank => RankOf(context.Self.Node);
+
+    // A member outside the in-sync set may have to catch up, and one with a slow link would have to hand over.
+    private bool GoesLast => !log.IsInSync || uplink.Rate > 0;
 
     private NodeId[] Members => log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(m => m.Node)];
 
@@ -74,13 +78,13 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     /// <summary>The first in-sync member that is left is due at once, and the others in turn.</summary>
     public void SequencerLost(Func<NodeId, bool> isGone)
     {
-        var turn = log.View.InSync.Count(node => !isGone(node) && (!log.IsInSync || RankOf(node) < Rank));
+        var turn = log.View.InSync.Count(node => !isGone(node) && (GoesLast || RankOf(node) < Rank));
         (_dueAt, _roundTrips) = (context.Now + turn * _options.ElectionRankDelay, turn);
         (HasLostSequencer, _candidateHeardAt) = (true, Times.Never);
     }
 
     /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that
-    /// candidates rarely collide. Members outside the in-sync set go last, because they may have to catch up.</summary>
+    /// candidates rarely collide.</summary>
     public void Reset(TimeSpan sooner = default)
     {
         // Before the first view, only a campaign in progress is worth waiting for.
@@ -89,7 +93,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
             : TimeSpan.Zero;
         RetryWithin(_options.ElectionJitter);
         _dueAt += wait - sooner + Rank * _options.ElectionRankDelay;
-        if (log.HasView && !log.IsInSync)
+        if (log.HasView && GoesLast)
             _dueAt += Members.Length * _options.ElectionRankDelay + _options.ResendInterval;
     }
 

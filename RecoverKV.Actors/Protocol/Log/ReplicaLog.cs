@@ -93,6 +93,10 @@ internal sealed class ReplicaLog
     /// <summary>For how long a response is worth waiting for. No lease and no vote depends on it.</summary>
     public TimeSpan Patience => LeaseTime + _context.Timing.Slack;
 
+    /// <summary>R6: whether a replica that is catching up can hold more entries that it cannot apply yet.</summary>
+    public bool HasMemoryAboveGap =>
+        Entries.BytesInMemory < _context.Options.LogBytesInMemory + _context.Options.CatchUpBytes;
+
     // R7: committed entries that wait for the disk count too, because a replay applies them before it reaches a drop.
     private Uid Kept => Uid.Max(Applicable, Uid.Min(Committed, Entries.Held.Contiguous));
 

@@ -63,13 +63,14 @@ internal sealed class MembershipService(
         return Wait("the members have not accepted the change yet");
     }
 
+    // The pool moves the sequencers of its key spaces only to balance them.
     private MembershipVerdict MoveSequencer(MembershipRequest request) => request.Node == context.Self.Node.Name
         ? Done
-        : Editor.Apply(request).Refusal ?? HandOver(new NodeId(request.Node));
+        : Editor.Apply(request).Refusal ?? HandOver(new NodeId(request.Node), context.Options.HostFindsPeers);
 
-    private MembershipVerdict HandOver(NodeId to)
+    private MembershipVerdict HandOver(NodeId to, bool isOptional = false)
     {
-        leadership.HandOver(to);
+        leadership.HandOver(to, isOptional);
         return Wait($"{to} has not taken over as the sequencer yet");
     }
 

@@ -37,6 +37,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.DiskTooTight: parts.Quota.WriteDidNotFit(); return;
             case SequencerOutput.HistoryTooLarge: parts.Upkeep.OnHistoryTooLarge(); return;
             case SequencerOutput.ExcessHistory: parts.Upkeep.OnExcessHistory(); return;
+            case SequencerOutput.LinkIsSlow slow: parts.Uplink.Note(slow.Rate); return;
             case SequencerOutput.Resigned: parts.Election.SequencerEnded(); return;
         }
 
@@ -94,15 +95,18 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 parts.Reads.OnReadIndex();
                 return;
             case Probe { Number: 0 } m: OnPing(from.Node, m); return;
-            case ProbeReply { Number: 0 } m: parts.Delay.OnReply(from.Node, m); return;
+            case ProbeReply { Number: 0 } m:
+                parts.Delay.OnReply(from.Node, m);
+                parts.Uplink.OnReply(from.Node, m);
+                return;
             case Probe m: parts.Survey.OnProbe(from.Node, m); return;
             case ProbeReply m: parts.Survey.OnReply(from.Node, m.Number); return;
             case Fetch m: parts.Source.OnFetch(from, m); return;
             case FetchState m: parts.Source.OnFetchState(from, m); return;
             case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
-            case StatePage { Id: StateTransfer.EndId }:
-                parts.Transfer.OnEndQuery(from.Node, parts.Follower.HasBeenLed);
+            case StatePage { Id: StateTransfer.EndId } m:
+                parts.Transfer.OnEndQuery(from.Node, m, parts.Follower.HasBeenLed);
                 return;
             case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
             case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;

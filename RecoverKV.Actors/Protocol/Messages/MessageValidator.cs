@@ -47,9 +47,10 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         ConfirmReply m => Is(m.Clock) && IsDelay(m.Lease),
         ProbeReply m => Is(m.Clock) && IsDelay(m.Sync) && IsDelay(m.Pause),
         Forward m => m.Request is ForwardedWrites or Forwarded { Message: LeaseRequest },
-        Fetch m => Is(m.Range),
+        Fetch m => Is(m.Range) && m.MaxBytes >= 0,
         Compacted m => Is(m.Checkpoint),
-        FetchState m => Is(m.At) && m.After is null or { Answers: >= 0 },
+        FetchState m => Is(m.At) && m.After is null or { Answers: >= 0 } && m.MaxBytes >= 0
+            && m.Taken is null or >= 0,
         StatePage m => m.Chunk is null || Is(m.Chunk.Totals),
         Entries m => m.Batches.Length <= Batch.MostRequests && All(m.Batches),
         _ => true,

@@ -195,6 +195,12 @@ public sealed record HeartbeatAck(
     /// number.</summary>
     internal long WriteRate { get; init; }
 
+    /// <inheritdoc cref="Pace.SlowUplink.Rate"/>
+    internal long SlowUplink { get; init; }
+
+    /// <summary>R3: whether a message of the sequencer is still arriving.</summary>
+    internal bool IsReceiving { get; init; }
+
     /// <summary>R5: false if the sender takes read leases from echoes, as a node of 0.5.0 may.</summary>
     internal bool UsesShortLease { get; init; }
 
@@ -237,6 +243,9 @@ internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch)
 {
     /// <summary>The sender's clock; zero for a ping that needs no reply.</summary>
     public TimeSpan Clock { get; init; }
+
+    /// <summary>R8: how many bytes are added to a ping, to measure the link.</summary>
+    public int Padding { get; init; }
 }
 
 /// <summary>R8: everything that the sender had journaled when the probe arrived is on its disk.</summary>
@@ -267,7 +276,11 @@ internal sealed record ForwardReply(Epoch Epoch, Forwarded Reply) : PeerMessage(
 /// <param name="Id">Comes back with the entries.</param>
 /// <param name="Range">Within what the asked replica holds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(Epoch);
+public sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(Epoch)
+{
+    /// <inheritdoc cref="FetchState.MaxBytes"/>
+    internal int MaxBytes { get; init; }
+}
 
 /// <summary>R6: entries of the range asked for, in order, from its first on; maybe not all, when they are many, and
 /// none when the peer does not have them.</summary>
@@ -302,6 +315,14 @@ internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? Aft
 
     /// <summary>How many further parts may follow without a request. A node of 0.5.0 sends none.</summary>
     public int More { get; init; }
+
+    /// <summary>The size of each response, unless a single record is larger; 0 lets the sender choose, as a node of
+    /// 0.6.0 always does.</summary>
+    public int MaxBytes { get; init; }
+
+    /// <summary>With the id 0: the transfer has not ended, and this process has taken so many bytes of parts and
+    /// missing entries.</summary>
+    public long? Taken { get; init; }
 }
 
 /// <summary>R10: a part of a checkpoint.</summary>
@@ -316,4 +337,10 @@ internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : Peer
 
     /// <summary>Whether the sender's journal is nearing its limit, so that the receiver should not throttle.</summary>
     public bool IsUrgent { get; init; }
+
+    /// <summary>With the id 0: whether the sender reads <see cref="FetchState.Taken"/>, which 0.6.0 does not.</summary>
+    public bool WantsReport { get; init; }
+
+    /// <summary>With the id 0: the sender has given up, and no other transfer should begin yet.</summary>
+    public bool Pauses { get; init; }
 }

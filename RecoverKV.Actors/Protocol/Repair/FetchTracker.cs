@@ -1,20 +1,28 @@
+using System.Runtime.InteropServices;
+using RecoverKV.Actors.Protocol.Pace;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
 /// R6: the fetches that a replica has sent, and its experience with each peer. It decides when to ask, whom, and which
 /// responses count. Safety does not depend on it, because each fetched entry is checked. Not thread-safe.
 /// </summary>
-/// <param name="options">The replica's.</param>
-internal sealed class FetchTracker(ProtocolOptions options)
+/// <param name="context">The replica's.</param>
+internal sealed class FetchTracker(ProtocolContext context)
 {
     // Ids of different runs differ: a late answer to an earlier run is none to this one.
     private const long IdsOfARun = 0x3FFF_FFFF_FF00_0000;
     private const int MaxLate = 32;
 
-    private readonly Dictionary<long, (NodeId Peer, UidRange Range, TimeSpan SentAt)> _underWay = [];
+    // In fetch timeouts: the longest wait for a response, because what a peer delivers may be another space's.
+    private const int MaxWait = 60;
+
+    private readonly ProtocolOptions _options = context.Options;
+    private readonly Dictionary<long, OpenFetch> _underWay = [];
 
     // Those that were given up: what comes too late is as good.
-    private readonly Queue<(long Id, NodeId Peer, UidRange Range)> _late = new();
+    private readonly Queue<(long Id, OpenFetch Fetch)> _late = new();
+    private readonly Dictionary<NodeId, FlowWindow> _flows = [];
     private readonly Dictionary<NodeId, TimeSpan> _failedAt = [];
 
     // Who sent something that was lacking, and when last.
@@ -22,52 +30,67 @@ internal sealed class FetchTracker(ProtocolOptions options)
 
     // R10: who has said that its log lacks what this replica lacks, with the uid of its checkpoint.
     private readonly Dictionary<NodeId, (Uid Checkpoint, TimeSpan At)> _compacted = [];
-    private long _id = options.Run & IdsOfARun;
+    private long _id = context.Options.Run & IdsOfARun;
     private int _nextPeer;
 
-    // How many fetches may be under way: over a thin link, where they come too late, one at a time.
-    private int _atOnce = options.FetchesInFlight;
+    // The mean size of the last entries; 0 before the first.
+    private long _entryBytes;
 
-    // How many uids a fetch asks for: about eight responses' worth at most. The next fetch in flight begins after them,
-    // and its entries stay in memory until the gap is closed.
-    private long _span = options.FetchEntries;
+    private sealed record OpenFetch(NodeId Peer, UidRange Range, FlowMark Mark)
+    {
+        public TimeSpan SilentSince { get; set; } = Mark.At;
+
+        // A later fetch has been answered, so the link is not what holds this one up.
+        public bool IsOvertaken { get; set; }
+    }
+
+    /// <summary>The bytes of parts and missing entries that have arrived since the start.</summary>
+    public long Taken { get; set; }
 
     // Where answers come sooner than this, one at a time: more would only delay new writes. A long link is filled all
     // the same.
-    private TimeSpan Soon => options.FetchTimeout / 40;
+    private TimeSpan Soon => _options.FetchTimeout / 40;
 
     // For so long it counts what a peer has failed in, or said.
-    private TimeSpan Lately => 2 * Timeout;
-
-    /// <summary>After this time a fetch is given up.</summary>
-    public TimeSpan Timeout { get; set; } = options.FetchTimeout;
+    private TimeSpan Lately => 2 * context.Timing.FetchTimeout;
 
     /// <summary>An id for a question to a peer that no other one has.</summary>
     public long NextId() => ++_id;
 
-    /// <summary>Gives up what has taken too long.</summary>
+    /// <summary>The window for the entries and parts that a peer sends.</summary>
+    public FlowWindow FlowFrom(NodeId peer) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(_flows, peer, out _) ??= new FlowWindow(_options);
+
+    /// <summary>Whether the response to a request may be what is arriving from a peer.</summary>
+    public bool IsArriving(NodeId peer, FlowMark asked) =>
+        context.IsDelivering(peer) && context.Now - asked.At < MaxWait * context.Timing.FetchTimeout;
+
+    /// <summary>Gives up the fetches whose peers have been silent for too long.</summary>
     public void Expire(TimeSpan now)
     {
         foreach (var (id, fetch) in _underWay)
         {
-            if (now - fetch.SentAt <= Timeout) continue;
+            if (!fetch.IsOvertaken && IsArriving(fetch.Peer, fetch.Mark)) fetch.SilentSince = now;
+            if (now - fetch.SilentSince <= context.Timing.FetchTimeout) continue;
             _underWay.Remove(id);
             Failed(now, fetch.Peer);
-            _atOnce = 1;
-            _late.Enqueue((id, fetch.Peer, fetch.Range));
+            _late.Enqueue((id, fetch));
             if (_late.Count > MaxLate) _late.Dequeue();
         }
     }
 
-    /// <summary>Whether there is room for another fetch.</summary>
-    public bool MayAsk(TimeSpan now)
+    /// <summary>Whether there may be room for another fetch.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="mayRunAhead">Whether there is memory for more entries above a gap.</param>
+    public bool MayAsk(TimeSpan now, bool mayRunAhead)
     {
         foreach (var fetch in _underWay.Values)
-            if (now - fetch.SentAt < Soon) return false;
-        return _underWay.Count < _atOnce;
+            if (now - fetch.Mark.At < Soon) return false;
+        return _underWay.Count < (mayRunAhead ? _options.FetchesInFlight : 1);
     }
 
-    /// <summary>The next fetch, which is under way from now on; null if all that is missing was asked for.</summary>
+    /// <summary>The next fetch, which is under way from now on; null if all that is missing was asked for, or the
+    /// window is full.</summary>
     /// <param name="now">The local clock.</param>
     /// <param name="held">What the log has.</param>
     /// <param name="target">Up to where it is to be whole.</param>
@@ -80,9 +103,13 @@ internal sealed class FetchTracker(ProtocolOptions options)
         {
             foreach (var (first, last) in asked.Missing(gap))
             {
-                var (peer, id) = (Pick(now, peers, held.Contiguous), NextId());
-                var range = new UidRange(first, Uid.Min(last, first + (_span - 1)));
-                _underWay.Add(id, (peer, range, now));
+                var peer = Pick(now, peers, held.Contiguous);
+                var flow = FlowFrom(peer);
+                // All peers share this node's link, so the fetches to the others count too.
+                if (_underWay.Count >= flow.Responses) return null;
+                var (id, range) = (NextId(), new UidRange(first, Uid.Min(last, first + (SpanOf(flow) - 1))));
+                _underWay.Add(id, new OpenFetch(peer, range, flow.Mark(now)));
+                _nextPeer++;
                 return (peer, id, range);
             }
         }
@@ -90,30 +117,40 @@ internal sealed class FetchTracker(ProtocolOptions options)
         return null;
     }
 
+    // How many uids a fetch asks for: about eight responses' worth at most. The next fetch in flight begins after them,
+    // and its entries stay in memory until the gap is closed.
+    private long SpanOf(FlowWindow flow) => _entryBytes == 0
+        ? _options.FetchEntries
+        : Math.Min(
+            8 * Math.Max(Math.Min(flow.MessageBytes, _options.FetchBytes), _entryBytes) / _entryBytes,
+            _options.FetchEntries);
+
     // The peers in turn; one that failed lately only if all did, and one that said that it has forgotten what is
-    // lacking last of all.
+    // lacking last of all. One whose link is much slower than another's would hold up the rest.
     private NodeId Pick(TimeSpan now, NodeId[] peers, Uid held)
     {
         var among = new[]
         {
             peers.Where(p => !HasFailed(now, p)), peers.Where(p => CheckpointOf(now, p, held) is null), peers,
         }.Select(some => some.ToArray()).First(some => some.Length > 0);
-        return among[_nextPeer++ % among.Length];
+        var widest = among.Max(peer => FlowFrom(peer).Bytes);
+        among = Array.FindAll(among, peer => 4 * FlowFrom(peer).Bytes >= widest);
+        return among[_nextPeer % among.Length];
     }
 
     /// <summary>A peer has answered with entries: the range that it was asked for; null if the answer does not count.
     /// </summary>
     public UidRange? Answered(NodeId peer, Entries answer)
     {
-        if (End(peer, answer.Id) is not { } range) return answer.Batches.Length == 0 ? null : Late(peer, answer.Id);
-        if (_atOnce < options.FetchesInFlight) _atOnce++;
+        if ((End(peer, answer.Id) ?? (answer.Batches.Length == 0 ? null : Late(peer, answer.Id))) is not { } fetch)
+            return null;
         if (answer.CountBytes() is > 0 and var bytes)
         {
-            var count = answer.Batches.Sum(batch => (long)batch.Requests.Count);
-            _span = Math.Min(8 * count * Math.Max(options.FetchBytes, bytes) / bytes, options.FetchEntries);
+            _entryBytes = Math.Max(1, bytes / answer.Batches.Sum(batch => batch.Requests.Count));
+            FlowFrom(peer).Delivered(fetch.Mark, context.Now, bytes);
         }
 
-        return range;
+        return fetch.Range;
     }
 
     /// <summary>R10: a peer has answered that only its checkpoint has them; false if the answer does not count.
@@ -126,11 +163,21 @@ internal sealed class FetchTracker(ProtocolOptions options)
         return true;
     }
 
-    private UidRange? End(NodeId peer, long id) =>
-        _underWay.TryGetValue(id, out var fetch) && fetch.Peer == peer && _underWay.Remove(id) ? fetch.Range : null;
+    private OpenFetch? End(NodeId peer, long id)
+    {
+        if (!_underWay.TryGetValue(id, out var fetch) || fetch.Peer != peer) return null;
+        _underWay.Remove(id);
+        foreach (var (otherId, other) in _underWay.Where(open => open.Value.Peer == peer))
+        {
+            if (otherId < id) other.IsOvertaken = true;
+            else other.SilentSince = context.Now;
+        }
 
-    private UidRange? Late(NodeId peer, long id) =>
-        _late.Where(l => l.Id == id && l.Peer == peer).Select(l => (UidRange?)l.Range).FirstOrDefault();
+        return fetch;
+    }
+
+    private OpenFetch? Late(NodeId peer, long id) =>
+        _late.FirstOrDefault(l => l.Id == id && l.Fetch.Peer == peer).Fetch;
 
     /// <summary>R10: the uid of the peer's checkpoint, if it has said lately that nothing else has what comes behind
     /// <paramref name="held"/>. What is behind its checkpoint is in its log.</summary>

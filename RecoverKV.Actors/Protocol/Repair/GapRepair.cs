@@ -16,16 +16,18 @@ internal sealed class GapRepair(
     /// <summary>Asks the next peer for some of the missing entries, if any are missing and a fetch is due.</summary>
     public void Continue()
     {
-        fetches.Timeout = context.Timing.FetchTimeout;
         fetches.Expire(context.Now);
         if (synchronization.Goal is { } election) transfer.YieldTo(election.Donor);
-        if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;
-        if (!log.HasGap && synchronization.Goal is null) return;
+        if (transfer.IsActive || journal.IsBacklogged || (!log.HasGap && synchronization.Goal is null)) return;
+        if (!fetches.MayAsk(context.Now, log.HasMemoryAboveGap)) return;
         if (Goal() is not { } goal) return;
         var peers = goal.Peers.Where(node => node != context.Self.Node).ToArray();
         if (peers.Length == 0 || transfer.IsNeeded(peers, goal.Target)) return;
         if (fetches.Ask(context.Now, log.Entries.Held, goal.Target, peers) is var (peer, id, range))
-            context.Send(peer, new Fetch(log.Promised.Epoch, id, range));
+        {
+            var bytes = fetches.FlowFrom(peer).RequestBytes;
+            context.Send(peer, new Fetch(log.Promised.Epoch, id, range) { MaxBytes = bytes });
+        }
     }
 
     /// <summary>Returns each gap once, when it is closed; null if there is none.</summary>
@@ -71,6 +73,7 @@ internal sealed class GapRepair(
         if (isUseful)
         {
             fetches.Gave(context.Now, from);
+            fetches.Taken += message.CountBytes();
             if (synchronization.Goal is null) acknowledger.AcknowledgeWhenDurable();
         }
         else if (isUseless)

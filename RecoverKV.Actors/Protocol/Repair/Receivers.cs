@@ -1,56 +1,31 @@
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol.Repair;
 
 /// <summary>R10: the peers that copy this replica's checkpoint, or fetch the entries after it. The journal grows until
-/// they have caught up, so this also decides how fast clients may write meanwhile. Not thread-safe.</summary>
+/// they have caught up, so this also decides when to slow the writers, and when to give a peer up. Not
+/// thread-safe.</summary>
 internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpoints checkpoints, Quota quota)
 {
-    /// <summary>The lowest <see cref="WriteRate"/>.</summary>
-    public const long MinWriteRate = 32 * 1024;
-
     // The following times are in fetch timeouts. The checkpoint is kept this long for a silent peer, which may be
     // installing its copy.
     private const int KeepFor = 300;
 
-    // Writers are slowed this long for a peer that makes no progress.
-    private const int SlowFor = 10;
+    // The time over which rates are measured. It covers the largest value at 1 Mbit/s.
+    private const int Period = 10;
 
-    // The time over which a peer's speed is averaged, and the time for which the rest of the journal should last.
-    private const int AverageOver = 5, RestLastsFor = 60;
+    // The first pause of a peer that was given up, and the longest. Each one doubles the last.
+    private const int FirstPause = 60, MaxPause = 600;
 
     // A peer may have to verify and load the complete copy. It gets one fetch timeout for so many bytes.
     private const long InstallBytes = 8 * 1024 * 1024;
 
-    // From the limit L on, writers add a third of what a peer takes. With a checkpoint of at most L / 2, it has then
-    // caught up before the journal reaches (L + L / 6) * 3 / 2, which is less than 2 L.
-    private const double WritersShare = 1.0 / 3;
+    // The share of their speed that the WriteBrake leaves the writers.
+    private const double Braked = 0.6;
 
     private readonly Dictionary<NodeId, Receiver> _all = [];
-    private TimeSpan _expectedUntil = Times.Never;
-
-    private sealed class Receiver(MemberId member, Uid checkpoint)
-    {
-        public MemberId Member => member;
-        public Uid Checkpoint => checkpoint;
-        public TimeSpan AskedAt { get; set; }
-        public TimeSpan QueriedAt { get; set; }
-        public TimeSpan BusyUntil { get; set; }
-        public bool IsDisconnected { get; set; }
-
-        // Repeating a request is no progress. The time is in the future while the copy may be being installed.
-        public StateCursor? After { get; set; }
-        public bool Repeats { get; set; }
-        public Uid Fetches { get; set; }
-        public TimeSpan ProgressAt { get; set; } = Times.Never;
-
-        // The bytes that it was sent, decaying with time.
-        public (double Bytes, TimeSpan At) Sent { get; set; }
-        public bool HasSlowedWriters { get; set; }
-        public bool HasLastPart { get; set; }
-        public bool MayBeInstalling => HasLastPart && Fetches == Uid.Zero;
-    }
+    private TimeSpan _expectedUntil = Times.Never, _hadSpaceAt;
 
     /// <summary>From the host: the bytes of the journal after the checkpoint, their limit, and the checkpoint's
     /// size.</summary>
@@ -59,10 +34,17 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     /// <summary>Whether transfers should run at full speed although there are clients.</summary>
     public bool AreUrgent => Sizes.Journal >= Sizes.Limit / 4 || quota.IsDiskFull;
 
-    /// <summary>How many bytes per second clients may write; 0 for any number.</summary>
+    /// <summary>How many bytes per second clients should write; 0 for any number.</summary>
     public long WriteRate { get; private set; }
 
+    /// <summary>The peers that cannot catch up, even if the writers are slowed.</summary>
+    public SlowMember[] TooSlow => [.. _all.Values.Where(peer => peer.IsTooSlow).Select(peer => peer.Figures)];
+
+    private TimeSpan Timeout => context.Options.FetchTimeout;
+
     private TimeSpan Patience => StateTransfer.PartTimeouts * context.Timing.FetchTimeout;
+
+    private long Written => quota.Report.Usage.Applied;
 
     /// <summary>Whether a peer depends on the checkpoint.</summary>
     public bool AnyDepends(TimeSpan now) => now < _expectedUntil || (_all.Count > 0 && Current(now).Any());
@@ -70,27 +52,30 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     /// <summary>Whether one has asked for something recently.</summary>
     public bool AnyIsBusy(TimeSpan now) => Current(now).Any(peer => now < peer.BusyUntil);
 
-    /// <summary>Whether one has made progress recently.</summary>
+    /// <summary>Whether one has made progress recently, so that the journal may grow beyond its limit.</summary>
     public bool AnyAdvances(TimeSpan now) => Current(now).Any(peer => now - peer.ProgressAt < Patience);
 
     /// <summary>A peer has asked for a replaced checkpoint. The new one waits for its next attempt, because under load
     /// it could miss every one.</summary>
     public void CameTooLate() => _expectedUntil = context.Now + 3 * context.Timing.FetchTimeout;
 
-    public void AskedForPart(MemberId from, StateCursor? after)
+    public void AskedForPart(MemberId from)
     {
         _expectedUntil = Times.Never;
-        if (Find(from) is not { } peer) peer = _all[from.Node] = new Receiver(from, checkpoints.SavedUid);
-        peer.Repeats = after?.IsAt(peer.After) == true;
-        if (after is not null && !peer.Repeats) peer.ProgressAt = context.Now;
-        (peer.After, peer.Fetches, peer.QueriedAt) = (after, Uid.Zero, context.Now);
+        var earlier = Find(from);
+        if (earlier is not { } peer || (peer.RetryAt is not null && peer.Checkpoint != checkpoints.SavedUid))
+        {
+            peer = _all[from.Node] = new Receiver(from, checkpoints.SavedUid, context.Now, Written);
+            peer.Failures = earlier?.Failures ?? 0;
+        }
+
         (peer.AskedAt, peer.BusyUntil, peer.IsDisconnected) = (context.Now, context.Now + Patience, false);
     }
 
     public void AskedForEntries(MemberId from, Uid first)
     {
         if (Find(from) is not { } peer) return;
-        if (first > Uid.Max(peer.Fetches, peer.Checkpoint)) (peer.Fetches, peer.ProgressAt) = (first, context.Now);
+        peer.MayBeInstalling &= first <= peer.Checkpoint;
         if (first < log.Entries.MemoryFrom) KeepEntriesFor(peer);
         else peer.BusyUntil = context.Now;
     }
@@ -99,15 +84,22 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     public void Sent(NodeId to, long bytes, bool isLastPart = false)
     {
         if (!_all.TryGetValue(to, out var peer) || peer.IsDisconnected) return;
-        if (!peer.Repeats || peer.Fetches > Uid.Zero) peer.Sent = (RecentBytes(peer) + bytes, context.Now);
+        peer.Sent(context.Now, bytes);
         if (!isLastPart) return;
-        peer.HasLastPart = true;
-        peer.ProgressAt = context.Now + Sizes.Checkpoint / InstallBytes * context.Options.FetchTimeout;
+        (peer.MayBeInstalling, peer.ProgressAt) = (true, context.Now + Sizes.Checkpoint / InstallBytes * Timeout);
         KeepEntriesFor(peer);
     }
 
-    /// <summary>A node has reported that it needs nothing any more.</summary>
-    public void Release(NodeId node) => _all.Remove(node);
+    /// <summary>A node reports the bytes that it has taken, or with null that it needs nothing any more.</summary>
+    public void Reported(MemberId from, long? taken)
+    {
+        if (taken is null) _all.Remove(from.Node);
+        else if (Find(from) is { } peer)
+        {
+            peer.Reported(context.Now, taken.Value);
+            if (peer.RetryAt is not null) peer.AskedAt = context.Now;
+        }
+    }
 
     /// <summary>A node's process has probably ended. Only routine checkpoints wait for its restart.</summary>
     public void Disconnected(NodeId node)
@@ -119,6 +111,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     public void Tick()
     {
         WriteRate = 0;
+        if (!quota.IsDiskFull) _hadSpaceAt = context.Now;
         foreach (var (node, peer) in _all)
         {
             if (HasEnded(peer, context.Now, KeepFor))
@@ -127,38 +120,79 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
                 continue;
             }
 
-            if (Sizes.Journal >= Sizes.Limit / 2) SlowWritersFor(peer);
+            Review(peer);
+            if (peer.Brake is > 0 and var rate) WriteRate = WriteRate == 0 ? rate : Math.Min(WriteRate, rate);
             // The sender asks, because a peer does not remember its senders across a restart.
             if (context.Now - peer.QueriedAt < context.Timing.FetchTimeout) continue;
             peer.QueriedAt = context.Now;
-            context.Send(node, new StatePage(log.Promised.Epoch, StateTransfer.EndId, null));
+            var query = new StatePage(log.Promised.Epoch, StateTransfer.EndId, null) { WantsReport = true };
+            context.Send(node, query with { Pauses = context.Now < peer.RetryAt });
         }
     }
 
-    private void SlowWritersFor(Receiver peer)
+    // From half the limit L on, writers are slowed. With a checkpoint of at most L / 2, a link that carries the writes
+    // then catches up before the journal reaches 2 L.
+    private void Review(Receiver peer)
     {
-        if (context.Now - peer.ProgressAt >= SlowFor * context.Timing.FetchTimeout) return;
-        var bytes = Math.Max(
-            WritersShare * RecentBytes(peer) / AverageOver, (double)(Sizes.Limit - Sizes.Journal) / RestLastsFor);
-        var rate = Math.Max(MinWriteRate, (long)(bytes / context.Options.FetchTimeout.TotalSeconds));
-        WriteRate = WriteRate == 0 ? rate : Math.Min(WriteRate, rate);
-        if (peer.HasSlowedWriters) return;
-        peer.HasSlowedWriters = true;
-        context.Log(
-            LogEvents.WritesSlowed,
-            $"{context.Self} is slowing writes until {peer.Member.Node} has caught up or is stopped, because the "
-            + $"journal has grown by {Sizes.Journal >> 20} MiB since the checkpoint that {peer.Member.Node} copies");
+        var age = context.Now - peer.MeasuredAt;
+        var mayBrake = Sizes.Journal >= Sizes.Limit / 2 && peer.RetryAt is null
+            && context.Now - peer.ProgressAt < Period * context.Timing.FetchTimeout;
+        if (peer.Brake > 0 && !mayBrake) peer.Brake = 0;
+        if (age >= Period * Timeout || (mayBrake && peer.Brake is null && age >= Timeout)) Measure(peer, mayBrake);
+        if (peer.RetryAt is not null || !peer.HasFallenBack(Written) || context.Now - peer.ProgressAt >= Patience)
+            return;
+        // Writers that cannot be slowed leave a longer journal, which is worth keeping for a peer that gains on them.
+        var isSpent = peer.Gains(Written)
+            ? Sizes.Journal / 8 >= Sizes.Limit || context.Now - _hadSpaceAt >= Period * Timeout
+            : Sizes.Journal / 2 >= Sizes.Limit || quota.IsDiskFull;
+        if (isSpent) GiveUp(peer);
     }
 
-    private double RecentBytes(Receiver peer) => peer.Sent.Bytes == 0
-        ? 0
-        : peer.Sent.Bytes * Math.Exp((peer.Sent.At - context.Now) / (AverageOver * context.Options.FetchTimeout));
+    private void Measure(Receiver peer, bool mayBrake)
+    {
+        var known = peer.Rates.Link;
+        peer.Measure(context.Now, Written);
+        var (link, writes) = peer.Rates;
+        if (peer.RetryAt is not null)
+        {
+            // Its link is idle, and may carry the writes by now.
+            peer.Rates = (known, writes);
+            if (known > writes) (peer.RetryAt, peer.IsTooSlow) = (context.Now, false);
+            return;
+        }
+
+        // The first period shows how far the writers can be slowed. They stay so only while that lets the peer gain.
+        var helps = peer.Brake is null || link > (peer.Brake > 0 ? 1 : Braked) * writes;
+        peer.IsTooSlow = AreUrgent && link > 0 && link < (peer.Brake > 0 ? 1 : Braked) * writes;
+        if (!mayBrake) return;
+        if (peer.Brake is null)
+        {
+            context.Log(
+                LogEvents.WritesSlowed,
+                $"{context.Self} is slowing writes by up to half so that {peer.Member.Node} can catch up, because the "
+                + $"journal has grown by {Sizes.Journal >> 20} MiB since the checkpoint that it copies");
+        }
+
+        // A sequencer of 0.6.0 obeys any rate.
+        peer.Brake = !helps ? 0 : peer.Brake > 0 ? peer.Brake : Math.Max(1, Math.Max(link, writes) / 2);
+    }
+
+    private void GiveUp(Receiver peer)
+    {
+        if (peer.Rates == default) peer.Measure(context.Now, Written);
+        var pause = Math.Min(MaxPause, FirstPause << Math.Min(peer.Failures++, 4)) * Timeout;
+        (peer.RetryAt, peer.IsTooSlow, peer.Brake, peer.QueriedAt) = (context.Now + pause, true, 0, Times.Never);
+        context.Log(
+            LogEvents.StateTransferGivenUp,
+            $"{context.Self} gives up a state transfer, and tries again within {pause.TotalSeconds:0} s: "
+            + peer.Figures);
+    }
 
     private void KeepEntriesFor(Receiver peer)
     {
         (peer.AskedAt, peer.IsDisconnected) = (context.Now, false);
         // A backup is more important than an observer, unless the clients have paid for its transfer.
-        var yields = log.View.HasObserver(peer.Member.Node) && !peer.HasSlowedWriters;
+        var yields = log.View.HasObserver(peer.Member.Node) && peer.Brake is null;
         peer.BusyUntil = yields ? context.Now : context.Now + Patience;
     }
 
@@ -168,14 +202,14 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             : null;
 
     // A new checkpoint frees space, so a full disk does not wait as long.
-    private IEnumerable<Receiver> Current(TimeSpan now) =>
-        _all.Values.Where(peer => !HasEnded(peer, now, quota.IsDiskFull ? StateTransfer.PartTimeouts : KeepFor));
+    private IEnumerable<Receiver> Current(TimeSpan now) => _all.Values.Where(
+        peer => peer.RetryAt is null && !HasEnded(peer, now, quota.IsDiskFull ? StateTransfer.PartTimeouts : KeepFor));
 
     private bool HasEnded(Receiver peer, TimeSpan now, int timeouts) =>
-        peer.Checkpoint != checkpoints.SavedUid || log.View.IsInSync(peer.Member)
+        (peer.Checkpoint != checkpoints.SavedUid && peer.RetryAt is null) || log.View.IsInSync(peer.Member)
         || (log.View.Roster is not null && !log.View.Lists(peer.Member.Node))
         // A peer gives its sender up after the same silence.
         || (!peer.MayBeInstalling && now - Times.Max(peer.AskedAt, peer.ProgressAt) >= Patience)
         || (now >= peer.ProgressAt && now - peer.AskedAt
-            >= (peer.IsDisconnected ? StateTransfer.PartTimeouts : timeouts) * context.Options.FetchTimeout);
+            >= (peer.IsDisconnected ? StateTransfer.PartTimeouts : timeouts) * Timeout);
 }

@@ -43,29 +43,35 @@ internal sealed class RepairSource(
         var limit = message.Epoch == log.Promised.Epoch ? log.Contiguous : log.Applicable;
         var range = message.Range with { Last = Uid.Min(message.Range.Last, limit) };
         if (range.Count > 0 && range.First < entries.MemoryFrom
-            && entries.FactsFrom(range.First, range.Last, _options.FetchBytes) is { } facts)
+            && entries.FactsFrom(range.First, range.Last, BytesFor(message.MaxBytes)) is { } facts)
         {
             var request = message with { Range = range with { Last = facts.To } };
             context.Emit(new Effect.ServeFromJournal(from.Node, request, facts.First, facts.Last));
             return;
         }
 
-        var batches = range.Count > 0 ? entries.Read(range, _options.FetchEntries, _options.FetchBytes) : [];
+        var batches = range.Count > 0 ? entries.Read(range, _options.FetchEntries, BytesFor(message.MaxBytes)) : [];
         Send(from.Node, message, batches);
     }
 
     /// <summary>The host has read the journal events that a peer's entries are in.</summary>
-    public void JournalRead(Effect.ServeFromJournal asked, IReadOnlyList<Fact> facts) =>
-        Send(asked.To, asked.Request, EntryRun.Select(asked, facts, _options.FetchEntries, _options.FetchBytes));
+    public void JournalRead(Effect.ServeFromJournal asked, IReadOnlyList<Fact> facts)
+    {
+        var bytes = BytesFor(asked.Request.MaxBytes);
+        Send(asked.To, asked.Request, EntryRun.Select(asked, facts, _options.FetchEntries, bytes));
+    }
+
+    /// <summary>The size of the response to a request that asks for this size.</summary>
+    public int BytesFor(int asked) => asked > 0 ? Math.Min(asked, _options.FetchBytes) : _options.FetchBytes;
 
     /// <summary>Serves parts of the checkpoint, if it is still the one that the peer asks for.</summary>
     public void OnFetchState(MemberId from, FetchState message)
     {
-        if (message.Id == StateTransfer.EndId) receivers.Release(from.Node);
+        if (message.Id == StateTransfer.EndId) receivers.Reported(from, message.Taken);
         else if (message.At != checkpoints.SavedUid) Refuse(from.Node, message);
         else
         {
-            receivers.AskedForPart(from, message.After);
+            receivers.AskedForPart(from);
             var more = Math.Clamp(message.More, 0, _options.FetchesInFlight - 1);
             context.Emit(new Effect.ServeState(from.Node, message with { More = more }));
         }

@@ -44,6 +44,9 @@ internal sealed class StateTransfer(
     private TimeSpan _notBefore = Times.Never;
     private int _pauseTimeouts = PartTimeouts;
 
+    // The sender that has last given this replica up, and until when it asks for a pause.
+    private (NodeId? Sender, TimeSpan Until) _givenUp = (null, Times.Never);
+
     /// <summary>Whether a checkpoint is being copied.</summary>
     public bool IsActive => _transfer is not null;
 
@@ -65,8 +68,9 @@ internal sealed class StateTransfer(
     /// <summary>The progress or the failure of a transfer, for the status; null if there is neither.</summary>
     public string? Describe(TimeSpan now) =>
         _transfer?.Progress(now)
-        ?? (now < _notBefore && log.HasGap
-            ? "the state transfer from a peer could not be written to disk; retrying"
+        ?? (!log.HasGap ? null
+            : now < _notBefore ? "the state transfer from a peer could not be written to disk; retrying"
+            : now < _givenUp.Until ? $"its link is too slow for the writes; {_givenUp.Sender} tries again later"
             : null);
 
     /// <summary>Whether fetching entries is pointless, because every peer has truncated them or does not respond. If
@@ -80,7 +84,9 @@ internal sealed class StateTransfer(
         if (others.Length == peers.Length) return false;
         if (!others.All(peer => fetches.HasFailed(context.Now, peer) && !HasSentEntriesRecently(peer))) return false;
         var senders = peers.Where(peer => CheckpointOf(peer) <= target).ToArray();
-        if (context.Now < _notBefore || senders.Length == 0) return true;
+        if (context.Now < Times.Max(_notBefore, _givenUp.Until) || senders.Length == 0) return true;
+        // The slow link may have been that sender's.
+        if (senders.Length > 1) senders = Array.FindAll(senders, peer => peer != _givenUp.Sender);
         var sender = senders.FirstOrDefault(peer => CheckpointOf(peer) == _partial?.At, senders.MaxBy(CheckpointOf));
         Begin(sender, CheckpointOf(sender)!.Value);
         return true;
@@ -110,22 +116,27 @@ internal sealed class StateTransfer(
 
         transfer.Ahead.Enqueue(chunk);
         (transfer.Received, transfer.IsUrgent) = (chunk.Next, message.IsUrgent);
+        fetches.Taken += chunk.Part.Bytes;
+        fetches.FlowFrom(from).Delivered(transfer.Mark, context.Now, chunk.Part.Bytes);
         if (message.NextId < 0 && chunk.Next is not null) Expect(transfer, message.NextId, chunk.Next);
-        else if (transfer.Wait <= context.Timing.FetchTimeout)
-            transfer.Window = Math.Min(transfer.Window + 1, context.Options.FetchesInFlight);
         Advance(transfer);
         if (transfer.Early.Remove(transfer.Id, out var next)) OnStatePage(from, next);
     }
 
     /// <summary>A peer asks whether it may stop keeping its checkpoint and its journal for this replica.</summary>
     /// <param name="from">The peer.</param>
+    /// <param name="query">Its question.</param>
     /// <param name="knowsCommitted">Whether a sequencer has reported its commit point since the start.</param>
-    public void OnEndQuery(NodeId from, bool knowsCommitted)
+    public void OnEndQuery(NodeId from, StatePage query, bool knowsCommitted)
     {
         var hasCaughtUp = knowsCommitted && log.IsViewCurrent && !log.HasGap;
         if (hasCaughtUp) _previous = null;
+        // The sender repeats its question, so the pause ends with it.
+        if (query.Pauses) _givenUp = (from, context.Now + 3 * context.Timing.FetchTimeout);
+        var reply = new FetchState(log.Promised.Epoch, EndId, Uid.Zero, null);
         if (_transfer is { } transfer ? transfer.Donor != from : hasCaughtUp || context.Now < _notBefore)
-            context.Send(from, new FetchState(log.Promised.Epoch, EndId, Uid.Zero, null));
+            context.Send(from, reply);
+        else if (query.WantsReport) context.Send(from, reply with { Taken = fetches.Taken });
     }
 
     /// <summary>The host has written a part, or has failed to write or verify it.</summary>
@@ -163,6 +174,8 @@ internal sealed class StateTransfer(
         if (_previous is not null && log.IsInSync) _previous = null;
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
+        if (transfer.Id != 0 && transfer.Early.Count == 0 && fetches.IsArriving(transfer.Donor, transfer.Mark))
+            transfer.SilentSince = transfer.SentAt = context.Now;
         var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.Timing.FetchTimeout;
         if (log.Contiguous >= transfer.At) Abandon();
         // Without an open request, everything that has arrived waits for the disk.
@@ -174,8 +187,8 @@ internal sealed class StateTransfer(
         }
         else if (context.Now - transfer.SentAt > transfer.Wait)
         {
-            (transfer.Wait, transfer.Window) = (2 * transfer.Wait, 1);
-            SendRequest(transfer);
+            transfer.Wait *= 2;
+            SendRequest(transfer, parts: 1);
         }
     }
 
@@ -184,6 +197,7 @@ internal sealed class StateTransfer(
     public void YieldTo(NodeId donor)
     {
         _notBefore = Times.Min(_notBefore, context.Now + context.Options.FetchTimeout);
+        _givenUp.Until = Times.Never;
         if (_transfer is { Id: not 0 } transfer && transfer.Donor != donor
             && context.Now - transfer.SilentSince > ElectionTimeouts * context.Timing.FetchTimeout)
             Abandon();
@@ -222,7 +236,6 @@ internal sealed class StateTransfer(
             Keys = resumed?.Keys ?? 0,
             Bytes = resumed?.Bytes ?? 0,
             Before = resumed,
-            Window = context.Options.FetchesInFlight,
         };
         context.Log(
             LogEvents.StateTransferStarted,
@@ -247,18 +260,21 @@ internal sealed class StateTransfer(
     {
         transfer.Early.Clear();
         Expect(transfer, fetches.NextId(), after);
-        SendRequest(transfer);
+        var flow = fetches.FlowFrom(transfer.Donor);
+        transfer.Mark = flow.Mark(context.Now);
+        SendRequest(transfer, flow.Responses);
     }
 
     private void Expect(Transfer transfer, long id, StateCursor? after) =>
         (transfer.Id, transfer.AskedAfter, transfer.Wait, transfer.SentAt) =
             (id, after, context.Timing.FetchTimeout, context.Now);
 
-    private void SendRequest(Transfer transfer)
+    private void SendRequest(Transfer transfer, int parts)
     {
         transfer.SentAt = context.Now;
         var request = new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter);
-        context.Send(transfer.Donor, request with { TakesRows = true, More = transfer.Window - 1 });
+        var bytes = fetches.FlowFrom(transfer.Donor).RequestBytes;
+        context.Send(transfer.Donor, request with { TakesRows = true, More = parts - 1, MaxBytes = bytes });
     }
 
     private void Advance(Transfer transfer)

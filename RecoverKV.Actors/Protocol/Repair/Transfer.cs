@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.Protocol.Pace;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -39,8 +40,8 @@ internal sealed class Transfer
     /// <summary>Where the last part that has arrived ends; null if it ends the state.</summary>
     public StateCursor? Received { get; set; }
 
-    /// <summary>How many parts a request asks for. It is one after a timeout, which a thin link causes.</summary>
-    public int Window { get; set; }
+    /// <summary>When the parts in flight were first requested.</summary>
+    public FlowMark Mark { get; set; }
 
     /// <inheritdoc cref="StatePage.IsUrgent"/>
     public bool IsUrgent { get; set; }

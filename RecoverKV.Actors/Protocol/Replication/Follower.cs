@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Pace;
 using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.Protocol.Replication;
@@ -10,7 +11,7 @@ internal sealed class Follower(
     ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
     Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest,
-    LeaseNotes notes, Receivers receivers)
+    LeaseNotes notes, Receivers receivers, SlowUplink uplink)
 {
     // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
@@ -97,6 +98,8 @@ internal sealed class Follower(
         {
             LeadCost = survey.LeadCost,
             WriteRate = receivers.WriteRate,
+            SlowUplink = uplink.Rate,
+            IsReceiving = context.IsDelivering(log.View.Sequencer),
             UsesShortLease = true,
             MayRest = rest.MayRest,
         };
@@ -106,6 +109,5 @@ internal sealed class Follower(
     // takes every batch. Nothing is committed without it, which bounds what is sent to it.
     private bool Takes(Batch batch) =>
         log.IsInSync
-        || (batch.First - log.Entries.Held.Contiguous < TailUids && !journal.IsBacklogged
-            && log.Entries.BytesInMemory < context.Options.LogBytesInMemory + context.Options.CatchUpBytes);
+        || (batch.First - log.Entries.Held.Contiguous < TailUids && !journal.IsBacklogged && log.HasMemoryAboveGap);
 }

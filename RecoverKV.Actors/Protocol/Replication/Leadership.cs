@@ -147,8 +147,9 @@ internal sealed class Leadership(
     /// <summary>R13: asks the sequencer to log requests that no client sent.</summary>
     public void Propose(IReadOnlyList<WriteRequest> requests) => tell(new SequencerInput.Propose(requests));
 
-    /// <summary>R8: asks the sequencer to hand over to the given node, or to any.</summary>
-    public void HandOver(NodeId? to = null) => tell(new SequencerInput.HandOver(to));
+    /// <inheritdoc cref="SequencerInput.HandOver"/>
+    public void HandOver(NodeId? to = null, bool isOptional = false) =>
+        tell(new SequencerInput.HandOver(to, isOptional));
 
     /// <summary>R18: ends the sequencer's rest.</summary>
     public void Wake()

@@ -14,7 +14,10 @@ internal sealed class BatchPipeline(
     ProtocolContext context, View view, WriteQueue queue, FollowerSet followers, Uid committed)
 {
     // The slowest link that is assumed at first, in bytes per millisecond. Each resend halves the assumption.
-    private const int MinLinkRate = 1024;
+    private const int MinLinkRate = 125;
+
+    // A replica that lags by this many heartbeat rounds, beside its distance, still follows the log.
+    private const int RecentRounds = 4;
 
     // A commit within this time is worth waiting for.
     private static readonly TimeSpan QuickCommit = TimeSpan.FromMilliseconds(10);
@@ -27,7 +30,11 @@ internal sealed class BatchPipeline(
 
     // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
     private readonly Queue<(Batch Batch, long Bytes, TimeSpan SentAt)> _inFlight = new();
-    private bool _commitsQuickly;
+    private bool _commitsQuickly, _wasHeld;
+
+    // The commit point at the latest heartbeat rounds, indexed by their numbers.
+    private readonly Uid[] _committedAt = new Uid[64];
+    private long _round;
 
     /// <summary>The last uid that has been assigned, in this view or before it.</summary>
     public Uid Last { get; private set; } = view.FirstUid.Previous;
@@ -38,8 +45,8 @@ internal sealed class BatchPipeline(
     /// <summary>How long the last commit took.</summary>
     public TimeSpan CommitTime { get; private set; }
 
-    /// <summary>The latest heartbeat round that has begun.</summary>
-    public long Round { get; set; }
+    /// <summary>R15: the commit point of a few heartbeat rounds ago.</summary>
+    public Uid RecentlyCommitted => CommittedBefore(RecentRounds);
 
     /// <summary>R10: the last uid that this node's journal no longer has.</summary>
     public Uid Truncated { get; set; }
@@ -54,12 +61,32 @@ internal sealed class BatchPipeline(
             && LeaseClock.IsEntry(only.Batch.Requests[^1])
             && context.Now - only.SentAt < context.Timing.ResendInterval);
 
+    // The slowest in-sync member sets the size, because every commit waits for it.
+    private long BatchBytes
+    {
+        get
+        {
+            long bytes = _options.BatchBytes;
+            foreach (var member in followers.InSync)
+                if (member != followers.Own) bytes = Math.Min(bytes, member.Window.Flow.MessageBytes);
+            return bytes;
+        }
+    }
+
+    public void BeginRound(long round) => _committedAt[(_round = round) % _committedAt.Length] = Committed;
+
+    /// <summary>Whether a replica follows the log closely. One that fetches its entries lags by up to three round
+    /// trips, and a few entries are no lag.</summary>
+    public bool IsNear(FollowerProgress follower) =>
+        follower.Contiguous + _options.BatchesInFlight >= CommittedBefore(RecentRounds + 3 * (_round - follower.Round));
+
     /// <summary>Sends as many batches as may be sent now.</summary>
     public void Send()
     {
         while (MaySend())
         {
-            var (requests, bytes) = queue.DequeueBatch(Math.Min(_options.BatchBytes, _brake.BatchBytes));
+            // Only the node's own requests pass the brake.
+            var (requests, bytes) = queue.DequeueBatch(_brake.Holds ? 0 : BatchBytes);
             _brake.Sent(bytes);
             if (_options.WallClock?.Invoke() is { } time)
                 for (var i = 0; i < requests.Count; i++) requests[i] = requests[i].At(time);
@@ -72,25 +99,37 @@ internal sealed class BatchPipeline(
             foreach (var follower in followers.All)
             {
                 follower.SendingAfter(context.Now, Last);
-                if (follower != followers.Own && (follower.IsInSync || TryOffer(follower, batch, bytes)))
-                    context.Send(follower.Member.Node, append);
+                if (!follower.IsInSync && !(follower.Contiguous >= Truncated && Follows(follower, bytes))) continue;
+                follower.Window.Sent(context.Now, batch.Last, bytes);
+                if (follower != followers.Own) context.Send(follower.Member.Node, append);
             }
 
             Last = batch.Last;
         }
     }
 
-    // A replica outside the in-sync set fetches what it is not sent. One that needs a state transfer gets nothing, so
-    // that its link is free for that.
-    private bool TryOffer(FollowerProgress follower, Batch batch, long bytes) => !follower.HasLeft
-        && follower.Contiguous >= Truncated && follower.Window.TryAdd(follower, Round, batch.First, bytes);
-
-    /// <summary>R10: adjusts the brake, and sends what it has held back long enough.</summary>
+    /// <summary>R10: adjusts the brake, and sends what it has held back.</summary>
     public void Pace(TimeSpan silenceLimit)
     {
-        var wasOn = _brake.IsOn;
-        _brake.Adjust(followers, silenceLimit);
-        if (wasOn) Send();
+        if (_wasHeld) Send();
+        _brake.Tick(followers.WriteRate(silenceLimit), Last, queue.Count);
+        _wasHeld = _brake.Holds;
+    }
+
+    // A replica outside the in-sync set fetches what it is not sent. One that is far behind gets only heartbeats, so
+    // that its link is free for that.
+    private bool Follows(FollowerProgress follower, long bytes) =>
+        !follower.HasLeft && IsNear(follower) && follower.Window.HasRoom(bytes);
+
+    private Uid CommittedBefore(long rounds) =>
+        _committedAt[Math.Max(1, _round - Math.Clamp(rounds, 0, _committedAt.Length - 1)) % _committedAt.Length];
+
+    private bool HasRoom(long bytes)
+    {
+        if (_inFlight.Count == 0) return true;
+        foreach (var member in followers.InSync)
+            if (member != followers.Own && !member.Window.HasRoom(bytes)) return false;
+        return BytesInFlight + bytes <= (long)_options.BatchBytes * _options.BatchesInFlight;
     }
 
     // Each batch costs every replica an fsync and its messages, so batches grow with the load, and nothing waits
@@ -101,10 +140,10 @@ internal sealed class BatchPipeline(
         if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
         if (_brake.Holds && first.Session != OwnRequests.Session) return false;
         if (_inFlight.Count == 0) return true;
-        var bytes = Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, _options.BatchBytes));
-        if (BytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;
+        var most = BatchBytes;
+        if (!HasRoom(Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, most)))) return false;
         return (2L * queue.Count >= Last - Committed && (!_commitsQuickly || queue.Count >= WorthABatch))
-            || queue.Count >= _options.BatchRequests || queue.Bytes >= _options.BatchBytes;
+            || queue.Count >= _options.BatchRequests || queue.Bytes >= most;
     }
 
     /// <summary>R4: moves the commit point to a uid that every in-sync member has on disk.</summary>
@@ -131,7 +170,10 @@ internal sealed class BatchPipeline(
         }
 
         foreach (var follower in followers.All)
-            if (follower != followers.Own && !follower.HasLeft) context.Send(follower.Member.Node, commit);
+        {
+            if (follower != followers.Own && (follower.IsInSync ? !follower.HasLeft : Follows(follower, 0)))
+                context.Send(follower.Member.Node, commit);
+        }
     }
 
     /// <summary>Sends again what an in-sync member on another node has not acknowledged in time. It cannot fetch
@@ -143,16 +185,21 @@ internal sealed class BatchPipeline(
             if (follower == followers.Own || !IsOverdue(follower)) continue;
             follower.Resending(context.Now);
             var missing = new UidRange(follower.Contiguous.Next, Last);
-            foreach (var batch in EntryRun.Select(missing, EntryAt, _options.FetchEntries, _options.FetchBytes))
+            var bytes = Math.Min(_options.FetchBytes, follower.Window.Flow.Bytes);
+            foreach (var batch in EntryRun.Select(missing, EntryAt, _options.FetchEntries, bytes))
                 context.Send(follower.Member.Node, new Append(view.Epoch, batch, Committed));
         }
     }
 
-    // Entries that may still be crossing a slow link are not sent again, because that would delay them further.
+    // Entries that may still be crossing a slow link are not sent again, because that would delay them further. The
+    // member reports a message that takes long, unless the heartbeats wait behind it too.
     private bool IsOverdue(FollowerProgress follower)
     {
-        if (follower.Contiguous >= Last) return false;
-        var inTransit = TimeSpan.FromMilliseconds((BytesInFlight << follower.Resends) / MinLinkRate);
+        if (follower.Contiguous >= Last || follower.IsReceiving) return false;
+        var inTransit = TimeSpan.FromMilliseconds(BytesInFlight / MinLinkRate);
+        if (inTransit > context.Timing.ResendInterval && context.Now - follower.HeardAt > context.Timing.ResendInterval)
+            return false;
+        inTransit = Times.Min(inTransit, _options.FetchTimeout) * (1 << follower.Resends);
         var timeout = context.Timing.ResendInterval + inTransit;
         var hasGap = follower.Highest > follower.Contiguous;
         return context.Now - follower.ResentAt >= timeout

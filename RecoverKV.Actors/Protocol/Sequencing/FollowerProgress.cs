@@ -5,7 +5,8 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="member">The replica.</param>
 /// <param name="isInSync">Whether it is in-sync in the view.</param>
 /// <param name="now">When the sequencer learned of it.</param>
-internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan now)
+/// <param name="flow">What may be on its way to the replica's node.</param>
+internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan now, Pace.FlowWindow flow)
 {
     private const int MaxResendDoublings = 4;
 
@@ -28,7 +29,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>The highest uid on its disk.</summary>
     public Uid Highest { get; private set; }
 
-    public Sequencing.SendWindow Window { get; } = new();
+    public Sequencing.SendWindow Window { get; } = new(flow);
 
     /// <summary>When it last acknowledged anything.</summary>
     public TimeSpan HeardAt { get; private set; } = now;
@@ -66,6 +67,12 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <inheritdoc cref="HeartbeatAck.WriteRate"/>
     public long WriteRate { get; private set; }
 
+    /// <inheritdoc cref="HeartbeatAck.SlowUplink"/>
+    public long SlowUplink { get; private set; }
+
+    /// <inheritdoc cref="HeartbeatAck.IsReceiving"/>
+    public bool IsReceiving { get; private set; }
+
     /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
     public (long Run, TimeSpan Clock) Echo { get; private set; }
 
@@ -102,6 +109,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
         if (contiguous > Contiguous) (ProgressAt, Resends, BehindSince) = (now, 0, null);
         Contiguous = Uid.Max(Contiguous, contiguous);
         Highest = Uid.Max(Highest, highest);
+        Window.Acknowledged(now, Contiguous);
     }
 
     /// <summary>A batch after this uid is being sent. If it had everything, the wait for it begins now.</summary>
@@ -127,7 +135,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
             (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
 
-        WriteRate = ack.WriteRate;
+        (WriteRate, SlowUplink, IsReceiving) = (ack.WriteRate, ack.SlowUplink, ack.IsReceiving);
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
         (UsesShortLease, MayRest) = (UsesShortLease && ack.UsesShortLease, ack.MayRest);

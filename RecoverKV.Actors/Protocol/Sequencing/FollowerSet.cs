@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Protocol.Pace;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -9,12 +10,13 @@ internal sealed class FollowerSet
     private readonly ProtocolContext _context;
     private readonly View _view;
     private readonly List<FollowerProgress> _all;
+    private readonly Dictionary<NodeId, FlowWindow> _flows;
 
     /// <summary>At the activation of a view, each in-sync member has all entries below its first uid.</summary>
-    public FollowerSet(ProtocolContext context, View view)
+    public FollowerSet(ProtocolContext context, View view, FollowerSet? previous)
     {
-        (_context, _view) = (context, view);
-        InSync = [.. view.Members.Where(view.IsInSync).Select(m => new FollowerProgress(m, true, context.Now))];
+        (_context, _view, _flows) = (context, view, previous?._flows ?? []);
+        InSync = [.. view.Members.Where(view.IsInSync).Select(member => NewFollower(member, isInSync: true))];
         foreach (var follower in InSync)
             follower.Acknowledged(context.Now, view.FirstUid.Previous, view.FirstUid.Previous);
         _all = [.. InSync];
@@ -89,7 +91,7 @@ internal sealed class FollowerSet
         if (Find(member) is { } known) return known;
         // Of a node that lost its data repeatedly, only the latest incarnation may still become a member.
         _all.RemoveAll(follower => follower.Member.Node == member.Node && !_view.HasMember(follower.Member));
-        _all.Add(new FollowerProgress(member, isInSync: false, _context.Now));
+        _all.Add(NewFollower(member, isInSync: false));
         return _all[^1];
     }
 
@@ -98,4 +100,21 @@ internal sealed class FollowerSet
 
     /// <summary>A copy of each replica's contiguous uid.</summary>
     public Dictionary<MemberId, Uid> Progress() => _all.ToDictionary(f => f.Member, f => f.Contiguous);
+
+    /// <summary>R10: the lowest write rate that a replica asks for, unless it is silent; 0 if none does.</summary>
+    public long WriteRate(TimeSpan silenceLimit)
+    {
+        var rate = 0L;
+        foreach (var follower in All)
+        {
+            if (follower.WriteRate > 0 && _context.Now - follower.HeardAt <= silenceLimit)
+                rate = rate > 0 ? Math.Min(rate, follower.WriteRate) : follower.WriteRate;
+        }
+
+        return rate;
+    }
+
+    private FollowerProgress NewFollower(MemberId member, bool isInSync) =>
+        new(member, isInSync, _context.Now, CollectionsMarshal.GetValueRefOrAddDefault(_flows, member.Node, out _)
+            ??= new FlowWindow(_context.Options));
 }

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol.Pace;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -9,7 +10,9 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="pace">Knows which members are slow.</param>
 /// <param name="returns">Knows which members may return.</param>
 /// <param name="holdUps">Knows which members hold up commits.</param>
-internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, ReturnPolicy returns, HoldUps holdUps)
+/// <param name="bottleneck">Knows whether this node's link does.</param>
+internal sealed class InSyncPolicy(
+    ProtocolContext context, PaceMonitor pace, ReturnPolicy returns, HoldUps holdUps, Bottleneck bottleneck)
 {
     // A disk counts as stalled after this many times the silence limit without progress, unless it is always so slow.
     private const int StallFactor = 5;
@@ -41,7 +44,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             var isFit = IsFit(view, follower, replica);
             if (isFit && follower != view.Followers.Own && !IsExcused(view, follower)
                 && (follower.IsInSync
-                    ? pace.IsSlow(node) || holdUps.IsHoldingUp(view, follower)
+                    ? (pace.IsSlow(node) || holdUps.IsHoldingUp(view, follower))
+                        && (!bottleneck.IsSuspected || follower.IsDisconnected)
                     : returns.ExclusionOf(follower) != Exclusion.None))
             {
                 reserve.Add(follower);
@@ -85,12 +89,13 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one.</summary>
     /// <param name="view">The active view.</param>
     /// <param name="to">The only node that may be asked; null for any.</param>
-    public bool TryHandOver(LedView view, NodeId? to = null)
+    /// <param name="isOptional">Whether no member with a slow link may be asked.</param>
+    public bool TryHandOver(LedView view, NodeId? to = null, bool isOptional = false)
     {
         var successor = view.Followers.InSync
             .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (to is null || f.Member.Node == to))
-            .MaxBy(f => (!f.IsDisconnected, f.Contiguous));
-        if (successor is null) return false;
+            .MaxBy(f => (!f.IsDisconnected, f.SlowUplink == 0, f.Contiguous));
+        if (successor is null || (isOptional && successor.SlowUplink > 0)) return false;
         context.Send(successor.Member.Node, new Handover(view.Epoch));
         return true;
     }
@@ -101,16 +106,18 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     {
         var own = view.Followers.Own;
         // A survey is the better judge, but takes longer.
-        var inTurn = holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero;
-        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || context.Timing.IsLate || context.Now < _nextHandoverAt)
-            return false;
+        var (inTurn, rate) = (holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero, bottleneck.Rate);
+        if (own.LeadCost == TimeSpan.Zero && !inTurn && rate == 0) return false;
+        if (context.Timing.IsLate || context.Now < _nextHandoverAt) return false;
+        // If all links are slow, the role stays with the node that has tried last, unless another was much faster.
         var successor = view.Followers.All.ToArray()
             .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
-            .Where(f => inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own))
+            .Where(f => rate > 0 ? f.SlowUplink == 0 || f.SlowUplink > 2 * rate
+                : f.SlowUplink == 0 && (inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own)))
             .OrderBy(f => !f.IsInSync).ThenBy(f => f.LeadCost).FirstOrDefault();
         if (successor is null) return false;
-        var reason = inTurn
-            ? "because its followers fall silent in turn"
+        var reason = rate > 0 ? $"because writes wait for its own link, which carries {SlowMember.Show(rate)}"
+            : inTurn ? "because its followers fall silent in turn"
             : $"where a write would take {successor.LeadCost.TotalMilliseconds:0} ms instead of "
                 + $"{own.LeadCost.TotalMilliseconds:0} ms";
         context.Log(
@@ -183,19 +190,19 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
 
     // The member responds, but its disk completes no write, so nothing is committed.
     private bool IsStalled(LedView view, FollowerProgress follower, bool hasReportedTrouble = false) =>
-        follower.Contiguous < view.Batches.Last
+        follower.Contiguous < view.Batches.Last && !follower.IsReceiving
         && (context.Now - follower.BehindSince > StallFactor * view.SilenceLimit
             || context.Now - follower.ProgressAt > (hasReportedTrouble
                 ? view.SilenceLimit
                 : Times.Max(StallFactor * view.SilenceLimit, 2 * view.Batches.CommitTime)));
 
-    // It lacks no more than what may be in flight. If the log no longer has those entries, it needs a state transfer
-    // first; an attempt before that would fail and postpone the next one.
+    // It lacks no more than what may be in flight, by number and by time. If the log no longer has those entries, it
+    // needs a state transfer first; an attempt before that would fail and postpone the next one.
     private bool HasCaughtUp(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
         context.Now - follower.HeardAt <= view.SilenceLimit / 2
         && context.Now - view.ActiveAt > _options.HeartbeatInterval
         && follower.Contiguous + ((long)_options.BatchRequests * _options.BatchesInFlight) >= view.Batches.Committed
-        && follower.Contiguous >= replica.Truncated
+        && follower.Contiguous >= replica.Truncated && view.Batches.IsNear(follower)
         && follower is { HasLeft: false, IsCutOff: false };
 
     private static bool IsMajority(LedView view, int count) => count >= view.View.Majority;

@@ -5,17 +5,15 @@ namespace RecoverKV.Actors.Protocol;
 /// <summary>A sequencer's state for one view. A view change replaces all of it. Not thread-safe.</summary>
 internal sealed class LedView
 {
-    private const int RecentRounds = 5;
-
     private readonly ProtocolContext _context;
-    private readonly Queue<Uid> _committedAtRounds = new();
 
     /// <summary>The state at the activation of a view.</summary>
-    public LedView(ProtocolContext context, WriteQueue queue, SequencerInput.Lead lead, Uid committed)
+    public LedView(ProtocolContext context, WriteQueue queue, SequencerInput.Lead lead, LedView? previous)
     {
         _context = context;
         (View, LeaseTime, ActiveAt) = (lead.View, lead.LeaseTime, context.Now);
-        Followers = new FollowerSet(context, View);
+        Followers = new FollowerSet(context, View, previous?.Followers);
+        var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
         Batches = new BatchPipeline(context, View, queue, Followers, committed);
         Rounds = new HeartbeatRounds(context, View, Followers, LeaseTime);
         Digests = new DigestComparison(context, View);
@@ -49,10 +47,6 @@ internal sealed class LedView
     /// <summary>R11: the digests that the replicas report.</summary>
     public DigestComparison Digests { get; }
 
-    /// <summary>R15: the commit point of a few heartbeat rounds ago. A replica that has it lags by no more than its
-    /// distance.</summary>
-    public Uid RecentlyCommitted => _committedAtRounds.Peek();
-
     /// <summary>R8: the members that have caught up, but are kept out of the in-sync set.</summary>
     public NodeId[] Excluded { get; set; } = [];
 
@@ -71,12 +65,11 @@ internal sealed class LedView
     /// <summary>R5: begins a heartbeat round.</summary>
     public void SendHeartbeats(PaceMonitor pace, ReturnPolicy returns, TimeSpan rest)
     {
-        var round = Batches.Round = Rounds.BeginRound(rest);
+        var round = Rounds.BeginRound(rest);
+        Batches.BeginRound(round);
         // R18: without writes there is no delay to measure, and a survey would only add to an overload.
         if (_context.Timing.IsLate || (Followers.Own.MayRest && !Followers.HasLearner)) pace.SkipRound();
         else pace.BeginRound(this, round);
-        _committedAtRounds.Enqueue(Batches.Committed);
-        if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();
         var slice = Digests.BeginRound(round, Batches.Committed);
         foreach (var node in _context.Nodes)
         {

@@ -37,7 +37,7 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
 
     // A learner without space would make the whole cluster refuse writes.
     private bool IsReady(LedView view, FollowerProgress learner, ReplicaStatus replica) =>
-        learner.Contiguous >= view.RecentlyCommitted && learner is { Lacks: Lack.None, Run: not 0 }
+        learner.Contiguous >= view.Batches.RecentlyCommitted && learner is { Lacks: Lack.None, Run: not 0 }
         && inSync.MayJoin(view, learner, replica);
 
     private bool TryChange(View view, Roster roster, MemberId joins, NodeId? leaves)

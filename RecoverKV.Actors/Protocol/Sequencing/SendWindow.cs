@@ -1,27 +1,46 @@
+using RecoverKV.Actors.Protocol.Pace;
+
 namespace RecoverKV.Actors.Protocol.Sequencing;
 
-/// <summary>R3: bounds the batches on their way to a replica that no commit waits for. Over a link that is slower than
-/// the writers, they would queue up in front of the entries and parts that it asks for. Not thread-safe.</summary>
-internal sealed class SendWindow
+/// <summary>R3: the batches that a replica has been sent in one view, and does not have on disk without a gap yet. Not
+/// thread-safe.</summary>
+/// <param name="flow">Their bound, which outlasts the view.</param>
+internal sealed class SendWindow(FlowWindow flow)
 {
-    private const long MaxBytes = 8 * 1024 * 1024;
+    // A batch's header and commit message, with their framing.
+    private const long Overhead = 512;
 
-    // Links keep their order, so a response to anything after the mark shows that what precedes it has left the queue.
-    private (long Round, Uid Uid) _mark;
-    private long _beforeMark, _afterMark;
+    private readonly Queue<(Uid Last, long Bytes, FlowMark Mark)> _sent = new();
+    private TimeSpan _lastTook;
 
-    /// <summary>Counts a batch, unless the window is full.</summary>
-    /// <param name="follower">The replica.</param>
-    /// <param name="round">The latest heartbeat round that has begun.</param>
-    /// <param name="first">The batch's first uid.</param>
-    /// <param name="bytes">Its size.</param>
-    public bool TryAdd(FollowerProgress follower, long round, Uid first, long bytes)
+    public FlowWindow Flow => flow;
+
+    public long Bytes { get; private set; }
+
+    public bool HasRoom(long bytes) => Bytes == 0 || Bytes + bytes <= flow.Bytes;
+
+    /// <summary>For how long batches wait behind each other.</summary>
+    public TimeSpan QueueingAt(TimeSpan now) => _sent.TryPeek(out var oldest) && flow.Fastest is { } fastest
+        ? Times.Max(_lastTook, now - oldest.Mark.At) - fastest
+        : TimeSpan.Zero;
+
+    /// <summary>The bytes per second that the link carries at most, while batches wait.</summary>
+    public long RateAt(TimeSpan now) =>
+        (long)Math.Min(flow.Rate, (Bytes + flow.MessageBytes) / QueueingAt(now).TotalSeconds);
+
+    public void Sent(TimeSpan now, Uid last, long bytes)
     {
-        if (follower.Round > _mark.Round || follower.Highest >= _mark.Uid)
-            (_mark, _beforeMark, _afterMark) = ((round, first.Previous), _afterMark, 0);
-        if (follower.Highest.Next >= first) _beforeMark = 0;
-        if (_beforeMark + _afterMark >= MaxBytes) return false;
-        _afterMark += bytes;
-        return true;
+        _sent.Enqueue((last, bytes + Overhead, flow.Mark(now)));
+        Bytes += bytes + Overhead;
+    }
+
+    public void Acknowledged(TimeSpan now, Uid contiguous)
+    {
+        while (_sent.TryPeek(out var oldest) && oldest.Last <= contiguous)
+        {
+            Bytes -= _sent.Dequeue().Bytes;
+            _lastTook = now - oldest.Mark.At;
+            flow.Delivered(oldest.Mark, now, oldest.Bytes);
+        }
     }
 }

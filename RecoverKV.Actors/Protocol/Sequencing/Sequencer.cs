@@ -27,6 +27,7 @@ internal sealed class Sequencer
     private readonly PaceMonitor _pace;
     private readonly ReturnPolicy _returns;
     private readonly HoldUps _holdUps;
+    private readonly Bottleneck _bottleneck;
     private readonly HeartbeatSchedule _heartbeats;
 
     // The latest view, and the same one unless the sequencer is suspended or has resigned.
@@ -45,8 +46,9 @@ internal sealed class Sequencer
         _pace = new PaceMonitor(_context);
         _returns = new ReturnPolicy(_context, _pace);
         _holdUps = new HoldUps(_context);
+        _bottleneck = new Bottleneck(_context);
         _heartbeats = new HeartbeatSchedule(_context, _pace, _returns);
-        _policy = new InSyncPolicy(_context, _pace, _returns, _holdUps);
+        _policy = new InSyncPolicy(_context, _pace, _returns, _holdUps, _bottleneck);
         _promotions = new PromotionPolicy(_context, _policy, _returns);
     }
 
@@ -169,7 +171,7 @@ internal sealed class Sequencer
                 _heartbeats.Wake(view);
                 break;
             case SequencerInput.HandOver handOver when _active is { } view:
-                _policy.TryHandOver(view, handOver.To);
+                _policy.TryHandOver(view, handOver.To, handOver.IsOptional);
                 break;
         }
     }
@@ -182,7 +184,9 @@ internal sealed class Sequencer
     {
         _context.Now = now;
         if (_active is not { } view) return;
-        _holdUps.Tick(view, _heartbeats.Elapse(view));
+        var elapsed = _heartbeats.Elapse(view);
+        _holdUps.Tick(view, elapsed);
+        _bottleneck.Tick(view, elapsed);
         if (!IsQuiet) _heartbeats.Wake(view);
         if (_policy.ReasonToResign(view, _replica) is { } reason)
         {
@@ -214,8 +218,7 @@ internal sealed class Sequencer
     {
         var previous = _latest;
         _context.Follow(lead.View);
-        var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
-        var view = _active = _latest = new LedView(_context, _queue, lead, committed);
+        var view = _active = _latest = new LedView(_context, _queue, lead, previous);
         _header = lead.Header;
         Take(lead.Status);
         ReportStatus(view);
@@ -270,7 +273,7 @@ internal sealed class Sequencer
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
         // A replica that is far behind would go on asking after each compaction.
-        if (ack.Lacks.HasFlag(Lacking.History) && follower.Contiguous >= view.RecentlyCommitted)
+        if (ack.Lacks.HasFlag(Lacking.History) && follower.Contiguous >= view.Batches.RecentlyCommitted)
             _context.TellReplica(new SequencerOutput.ExcessHistory(view.Epoch));
         if (!follower.HasLeft) view.Rounds.Acknowledged(follower, ack);
         _heartbeats.Acknowledged(view, follower);

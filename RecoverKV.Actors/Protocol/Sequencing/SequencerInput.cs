@@ -82,8 +82,9 @@ internal abstract record SequencerInput
     /// <summary>R18: a node needs heartbeats.</summary>
     public sealed record Wake : SequencerInput;
 
-    /// <summary>R8: ask another member to lead: the given one, or any if this node is shutting down.</summary>
-    public sealed record HandOver(NodeId? To = null) : SequencerInput;
+    /// <summary>R8: ask another member to lead: the given one, or any if this node is shutting down. An optional
+    /// handover passes over a member with a slow link.</summary>
+    public sealed record HandOver(NodeId? To = null, bool IsOptional = false) : SequencerInput;
 }
 
 /// <summary>What a sequencer knows about the replica of its own node.</summary>

@@ -67,6 +67,9 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <summary>R11: the data differs between replicas, and no majority agrees.</summary>
     public sealed record DigestsDiffer(Epoch Epoch, string Text) : SequencerOutput(Epoch);
 
+    /// <summary>R8: writes wait for this node's link, which carries so many bytes per second.</summary>
+    public sealed record LinkIsSlow(Epoch Epoch, long Rate) : SequencerOutput(Epoch);
+
     /// <summary>The sequencer has ended its tenure by itself.</summary>
     public sealed record Resigned(Epoch Epoch) : SequencerOutput(Epoch);
 }

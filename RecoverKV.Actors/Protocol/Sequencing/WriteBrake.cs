@@ -1,42 +1,33 @@
 namespace RecoverKV.Actors.Protocol.Sequencing;
 
-/// <summary>R10: spaces batches out to the lowest rate that the sender of a state transfer asks for. Not
-/// thread-safe.</summary>
+/// <summary>R10: holds the clients' batches back while they exceed the rate that the sender of a state transfer asks
+/// for. Whatever that rate is, it holds for less than half of each cycle, and not at all if a write has waited for a
+/// whole one. Writers thus keep half of their speed, and no write waits a second for it. Not thread-safe.</summary>
 internal sealed class WriteBrake(ProtocolContext context)
 {
-    // Unused time counts up to this much, which covers late ticks. A batch has the bytes of this time.
-    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(100);
+    // A tick ends the hold, up to 30 ms later.
+    private static readonly TimeSpan Cycle = TimeSpan.FromMilliseconds(400), Hold = TimeSpan.FromMilliseconds(170);
 
-    // Writes never stop, however large they are.
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
-
-    private long _rate;
-    private TimeSpan _nextAt = Times.Never;
-
-    public bool IsOn => _rate > 0;
+    private TimeSpan _cycleAt = context.Now, _holdsUntil = Times.Never;
+    private long _bytes;
+    private Uid _queuedUpTo;
 
     /// <summary>Whether the clients' next batch has to wait.</summary>
-    public bool Holds => IsOn && context.Now < _nextAt;
+    public bool Holds => context.Now < _holdsUntil;
 
-    /// <summary>The size of the next batch, unless its first request is larger.</summary>
-    public long BatchBytes => !IsOn ? long.MaxValue : Holds ? 0 : (long)(_rate * Burst.TotalSeconds);
+    public void Sent(long bytes) => _bytes += bytes;
 
-    /// <summary>Takes the rates of the replicas that are not silent.</summary>
-    public void Adjust(FollowerSet followers, TimeSpan silenceLimit)
+    /// <summary>Time has passed.</summary>
+    /// <param name="rate">The lowest rate that is asked for; 0 if none is.</param>
+    /// <param name="last">The last uid that has been sent.</param>
+    /// <param name="queued">How many requests wait for the next ones.</param>
+    public void Tick(long rate, Uid last, int queued)
     {
-        _rate = 0;
-        foreach (var follower in followers.All)
-        {
-            if (follower.WriteRate > 0 && context.Now - follower.HeardAt <= silenceLimit)
-                _rate = IsOn ? Math.Min(_rate, follower.WriteRate) : follower.WriteRate;
-        }
-    }
-
-    /// <summary>A batch has been sent. One that passed while the brake held was the node's own, and is free.</summary>
-    public void Sent(long bytes)
-    {
-        if (!IsOn || Holds) return;
-        var pause = Times.Min(TimeSpan.FromSeconds((double)bytes / _rate), MaxPause);
-        _nextAt = Times.Max(_nextAt, context.Now - Burst) + pause;
+        var elapsed = context.Now - _cycleAt;
+        if (elapsed < Cycle) return;
+        // Nodes that are short of CPU time tick too rarely to end a hold.
+        if (rate > 0 && _bytes > rate * elapsed.TotalSeconds && last >= _queuedUpTo && !context.Timing.IsLate)
+            _holdsUntil = context.Now + Hold;
+        (_cycleAt, _bytes, _queuedUpTo) = (context.Now, 0, last + queued);
     }
 }

@@ -30,6 +30,9 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     /// <summary>Is told how much of the checkpoint is in memory, and throws if that is too much.</summary>
     public Action<MemoryUse>? Loaded { get; set; }
 
+    /// <inheritdoc cref="ProtocolOptions.SlowUplink"/>
+    public System.Runtime.CompilerServices.StrongBox<long> SlowUplink { get; } = new();
+
     /// <summary>An empty state.</summary>
     public KeyValueState NewState() => newState();
 

@@ -39,6 +39,7 @@ internal static class FiguresCodec
         writer.Bool(28, figures.PoolFaults is not null);
         foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
         if (figures.Memory is { } memory) Write(writer, 31, memory);
+        foreach (var member in figures.SlowMembers) Write(writer, 32, member);
         writer.End(mark);
     }
 
@@ -74,6 +75,7 @@ internal static class FiguresCodec
             TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
             SlowMajority = m.Int(27),
             Memory = m.Message(31, DecodeMemory),
+            SlowMembers = m.Messages(32, DecodeSlowMember, ClientLimits.Nodes),
             PoolFaults = m.Bool(28) ? m.Messages(29, DecodeFault, ClientLimits.Nodes) : null,
         };
     }
@@ -90,6 +92,21 @@ internal static class FiguresCodec
     {
         var m = new WireMessage(encoded);
         return new MemoryFigures(m.Int(1), m.Int(2), m.Int(3), m.Int(4), m.Int(5), m.Int(6), m.Int(7), m.Int(8));
+    }
+
+    private static void Write(WireWriter writer, int field, SlowMember member)
+    {
+        var mark = writer.Begin(field);
+        writer.String(1, member.Node);
+        writer.Int(2, member.LinkRate);
+        writer.Int(3, member.WriteRate);
+        writer.End(mark);
+    }
+
+    private static SlowMember DecodeSlowMember(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        return new SlowMember(m.String(1), m.Int(2), m.Int(3));
     }
 
     private static void Write(WireWriter writer, int field, PoolFault fault)

@@ -157,7 +157,12 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             replica = new HostedSpace(host, () => Record, new NodeStore(settings), claim, logger);
             var runtime = SpaceRuntime.OfAdditional(
                 message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
-            runtime = runtime with { Liveness = host.Links.Liveness, Recovery = host.Recoveries.For(space.Name) };
+            runtime = runtime with
+            {
+                Liveness = host.Links.Liveness,
+                Arrivals = host.Links.Arrivals,
+                Recovery = host.Recoveries.For(space.Name),
+            };
             await replica.StartAsync(
                 new NodeHost { Space = replica, Runtime = runtime, ServesEtcd = settings.Etcd.Enabled }, null, stop);
             replica.Node.MembershipChanged += _ => Wakeup.Signal();

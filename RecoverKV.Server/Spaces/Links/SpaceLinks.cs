@@ -43,7 +43,7 @@ internal sealed class SpaceLinks : IDisposable
         _meter = context.Settings.Memory.Total?.Peers;
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
-        _delays = context.Delays;
+        (_delays, Arrivals) = (context.Delays, context.Arrivals);
         Liveness = new(context.Settings.Self.Node, SpaceQueue.Shared.Waits, static () => Environment.TickCount64);
         _sweeps = NodeThreads.Time.CreateTimer(_ => Sweep(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
@@ -55,6 +55,8 @@ internal sealed class SpaceLinks : IDisposable
     public required Action FellSilent { get; init; }
 
     public NodeLiveness Liveness { get; }
+
+    public FrameArrivals Arrivals { get; }
 
     private static Guid SharedLane => Guid.Empty;
 
@@ -180,23 +182,29 @@ internal sealed class SpaceLinks : IDisposable
 
         public void Received(byte[] frame)
         {
-            StillComing();
+            Answer();
             if (frame is { Length: >= PeerChannel.CallHeader } and [(byte)FrameKind.Call, ..]) _ = RespondAsync(frame);
             else if (frame is [(byte)FrameKind.Message, ..]) Deliver(frame);
         }
 
-        // Any traffic gets a sign of life, because a ping may wait behind large frames.
         public void StillComing()
         {
-            if (Environment.TickCount64 - AnsweredAt < AnswerPause) return;
-            AnsweredAt = Environment.TickCount64;
-            link.Write(links.Liveness.Answer());
+            links.Arrivals.Note(from);
+            Answer();
         }
 
         public void Ended()
         {
             links._incoming.TryRemove(this, out _);
             links.Ended(from);
+        }
+
+        // Any traffic gets a sign of life, because a ping may wait behind large frames.
+        private void Answer()
+        {
+            if (Environment.TickCount64 - AnsweredAt < AnswerPause) return;
+            AnsweredAt = Environment.TickCount64;
+            link.Write(links.Liveness.Answer());
         }
 
         private async Task RespondAsync(byte[] frame)

@@ -39,6 +39,7 @@ internal enum FaultKind
     FailingSync,
     SlowDisks,
     Starvation,
+    SlowInput,
 }
 
 internal static class FaultKinds
@@ -58,6 +59,7 @@ internal static class FaultKinds
         FaultKind.OneLink => "one link down",
         FaultKind.FromClients => "one node partitioned from peers and clients",
         FaultKind.Throttle => "one node's output limited to 1 Mbit/s",
+        FaultKind.SlowInput => "one node's input limited to 1 Mbit/s",
         FaultKind.FullDisk => "one disk full",
         FaultKind.JournalTail => "journal tail truncated",
         FaultKind.JournalNoise => "journal corrupted",

@@ -25,7 +25,7 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         Enum.GetValues<FaultKind>().Where(kind => kind switch
         {
             FaultKind.OneWay or FaultKind.FromClients => cluster.Network.CutsOneWay,
-            FaultKind.Throttle or FaultKind.ThinLink => cluster.Network.Throttles,
+            FaultKind.Throttle or FaultKind.SlowInput or FaultKind.ThinLink => cluster.Network.Throttles,
             FaultKind.Distance or FaultKind.PacketLoss =>
                 cluster.Network.Throttles && cluster.Preloads.BadLink is not null,
             FaultKind.FullDisk or FaultKind.FullDisks => cluster.Disks.AreSmall,
@@ -85,8 +85,8 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
             case FaultKind.FromClients:
                 return await CutAsync([.. cluster.Nodes.Where(n => n != node).Select(n => n.Number).Append(0)
                     .SelectMany(other => new[] { (node.Number, other), (other, node.Number) })]);
-            case FaultKind.Throttle:
-                await cluster.Network.ThrottleAsync(node.Number);
+            case FaultKind.Throttle or FaultKind.SlowInput:
+                await cluster.Network.ThrottleAsync(node.Number, isInput: kind == FaultKind.SlowInput);
                 _heal.Add(cluster.Network.MendAsync);
                 return Name(node);
             case FaultKind.ThinLink:

@@ -32,8 +32,8 @@ internal interface IChaosNetwork : IAsyncDisposable
     /// <param name="nodes">The members and learners of the cluster.</param>
     Task CutAsync(IReadOnlyCollection<(int From, int To)> links, IReadOnlyCollection<int> nodes);
 
-    /// <summary>Makes everything slow that a node sends.</summary>
-    Task ThrottleAsync(int node);
+    /// <summary>Makes everything slow that a node sends, or that it receives.</summary>
+    Task ThrottleAsync(int node, bool isInput);
 
     /// <summary>Makes everything rather slow that nodes and clients send: 50 Mbit/s each.</summary>
     Task ThinAsync();

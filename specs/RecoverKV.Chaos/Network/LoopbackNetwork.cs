@@ -46,7 +46,7 @@ internal sealed class LoopbackNetwork : IChaosNetwork
         }
     }
 
-    public Task ThrottleAsync(int node) => throw new NotSupportedException("needs network namespaces");
+    public Task ThrottleAsync(int node, bool isInput) => throw new NotSupportedException("needs network namespaces");
 
     public Task ThinAsync() => throw new NotSupportedException("needs network namespaces");
 

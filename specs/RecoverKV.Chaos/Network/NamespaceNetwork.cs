@@ -14,7 +14,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
 
     private readonly string _prefix;
     private readonly int _nodes;
-    private readonly HashSet<int> _throttled = [];
+    private readonly HashSet<(int Place, bool IsInput)> _throttled = [];
     private readonly HashSet<(int From, int To)> _cut = [];
 
     private NamespaceNetwork(int nodes, int owner) => (_nodes, _prefix) = (nodes, $"rkv{owner}");
@@ -77,18 +77,18 @@ internal sealed class NamespaceNetwork : IChaosNetwork
         }
     }
 
-    public async Task ThrottleAsync(int node)
+    public async Task ThrottleAsync(int node, bool isInput)
     {
-        await TcAsync(node, "replace", "tbf", "rate", "1mbit", "burst", "16kb", "latency", "300ms");
-        _throttled.Add(node);
+        await TcAsync((node, isInput), "replace", "tbf", "rate", "1mbit", "burst", "16kb", "latency", "300ms");
+        _throttled.Add((node, isInput));
     }
 
     public async Task ThinAsync()
     {
         for (var place = 0; place <= _nodes; place++)
         {
-            await TcAsync(place, "replace", "tbf", "rate", "50mbit", "burst", "512kb", "latency", "2s");
-            _throttled.Add(place);
+            await TcAsync((place, false), "replace", "tbf", "rate", "50mbit", "burst", "512kb", "latency", "2s");
+            _throttled.Add((place, false));
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
     public async Task MendAsync()
     {
         foreach (var link in _cut) await AddressAsync(link, Hardware(link.To));
-        foreach (var node in _throttled) await TcAsync(node, "del");
+        foreach (var link in _throttled) await TcAsync(link, "del");
         _cut.Clear();
         _throttled.Clear();
     }
@@ -161,6 +161,9 @@ internal sealed class NamespaceNetwork : IChaosNetwork
         "ip", "-n", Name(link.From), "neigh", "replace", Host(link.To), "lladdr", hardware,
         "dev", Device, "nud", "permanent");
 
-    private async Task TcAsync(int node, string verb, params string[] discipline) =>
-        await Commands.RunAsync(["tc", "-n", Name(node), "qdisc", verb, "dev", Device, "root", .. discipline]);
+    private async Task TcAsync((int Place, bool IsInput) link, string verb, params string[] discipline)
+    {
+        var (name, device) = link.IsInput ? (Hub, BridgePort(link.Place)) : (Name(link.Place), Device);
+        await Commands.RunAsync(["tc", "-n", name, "qdisc", verb, "dev", device, "root", .. discipline]);
+    }
 }

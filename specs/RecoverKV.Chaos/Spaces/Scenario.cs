@@ -14,6 +14,7 @@ internal sealed class Scenario(
         FaultKind.KillOne, FaultKind.KillSome, FaultKind.KillAll, FaultKind.Pause, FaultKind.PauseAll,
         FaultKind.CleanStop, FaultKind.Isolate, FaultKind.Halves, FaultKind.OneWay, FaultKind.OneLink,
         FaultKind.FromClients, FaultKind.FullDisk, FaultKind.FullDisks, FaultKind.SlowDisk, FaultKind.FailingSync,
+        FaultKind.Throttle, FaultKind.SlowInput,
     ];
 
     private readonly Ledger _root = new(pool, "default"), _ledger = new(pool, "ledger");

@@ -328,20 +328,6 @@ public sealed class AppendsSpec
     }
 
     [Fact]
-    public void R3_what_a_thin_link_still_carries_is_not_sent_again()
-    {
-        var kit = Sequencer(options: o => o with { Lease = Ms(3000), SilenceLimit = Ms(60_000) });
-        kit.Submit(Ann, Write(1, 1, Put("k1", new string('x', 1024 * 1024))));
-        kit.DiskCatchesUp();
-        kit.Receive(2, Appended(2, 1));
-        Assert.DoesNotContain(kit.Wait(1200), Sends<Append>);
-        // It may be lost all the same; and the link may be thinner still.
-        Assert.Contains(kit.Wait(100), Sends<Append>);
-        Assert.DoesNotContain(kit.Wait(2100), Sends<Append>);
-        Assert.Contains(kit.Wait(200), Sends<Append>);
-    }
-
-    [Fact]
     public void R3_a_batch_is_sent_again_without_waiting_for_the_own_disk()
     {
         var kit = Sequencer();

@@ -79,6 +79,8 @@ internal sealed class CoreKit
             Seed = 7,
             // Elections at exact instants; jitter has a spec of its own.
             ElectionJitter = TimeSpan.Zero,
+            // Links that are known to be fast; FlowControlSpec has the small start.
+            MinWindowBytes = 8 * 1024 * 1024,
         };
         return new CoreKit(options is null ? made : options(made), journal, lost, silent, before);
     }

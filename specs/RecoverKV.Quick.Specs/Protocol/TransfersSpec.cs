@@ -97,7 +97,7 @@ public sealed class TransfersSpec
         kit.Receive(1, Page(3, At("a")) with { NextId = -1, IsUrgent = true })
             .Exactly(new Effect.TakeState(U(7), true, Chunk(At("a")), IsUrgent: true));
         kit.Wait(1010).Exactly(Asks(1, -1, At("a"), more: 0));
-        kit.Receive(1, Page(-1, At("b"))).Exactly(Asks(1, 4, At("b"), more: 0));
+        kit.Receive(1, Page(-1, At("b"))).Exactly(Asks(1, 4, At("b"), more: 1));
         kit.Receive(1, Page(4, At("c"))).Nothing();
         Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(At("b"))), Asks(1, 5, At("c"), more: 1));
     }
@@ -111,6 +111,37 @@ public sealed class TransfersSpec
         kit.Receive(1, Page(3, At("a")));
         Take(kit, isWritten: false);
         kit.Receive(1, query).Exactly(To(1, ended));
+    }
+
+    [Fact]
+    [ScriptOf(InjectedBugs.PauseIgnored)]
+    public void R10_a_receiver_reports_its_progress_and_pauses_while_its_sender_asks_for_that()
+    {
+        var (kit, query) = (Begun(), new StatePage(E(1), 0, null) { WantsReport = true });
+        var part = new StatePart { Keys = { new KeyRecord(new byte[2], new byte[98], default) } };
+        kit.Receive(1, new StatePage(E(1), 3, new StateChunk(part, At("a"), Totals)));
+        kit.Receive(1, query).Exactly(To(1, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 100 }));
+        Take(kit);
+        kit.Receive(1, new StatePage(E(1), 4, null));
+
+        NodeId[] SendersWithin(int seconds, bool pauses) => [.. Enumerable.Range(0, 10 * seconds).SelectMany(_ =>
+        {
+            var open = new Queue<Effect>([.. kit.Receive(1, query with { Pauses = pauses }), .. kit.Wait(100)]);
+            List<NodeId> senders = [];
+            while (open.TryDequeue(out var effect))
+            {
+                if (effect is Effect.Send { Message: FetchState { Id: not 0 } } state) senders.Add(state.To);
+                if (effect is not Effect.Send { Message: Fetch fetch } send) continue;
+                var reply = new Compacted(E(1), fetch.Id, U(send.To == Node(1) ? 9 : 8));
+                Array.ForEach(kit.Receive(send.To == Node(1) ? 1 : 2, reply), open.Enqueue);
+            }
+
+            return senders;
+        })];
+
+        Script.Forbid("a transfer that must fail again", SendersWithin(60, pauses: true).Length > 0);
+        Assert.Equal("its link is too slow for the writes; n1 tries again later", kit.Trouble);
+        Assert.Equal(Node(2), SendersWithin(4, pauses: false)[0]);
     }
 
     [Fact]
@@ -236,7 +267,7 @@ public sealed class TransfersSpec
         kit.Wait(2000).Nothing();
         kit.Wait(10).Exactly(Asks(1, 3, null, more: 0));
         kit.Receive(1, Page(3, At("a"))).Exactly(
-            new Effect.TakeState(U(7), true, Chunk(At("a"))), Asks(1, 4, At("a"), more: 0));
+            new Effect.TakeState(U(7), true, Chunk(At("a"))), Asks(1, 4, At("a")));
         Take(kit).Nothing();
 
         var more = kit.WaitFor(Sends<Fetch>, atMost: 40_000).OfType<Effect.Send>().Single(e => e.Message is Fetch);
@@ -392,6 +423,7 @@ public sealed class TransfersSpec
         kit.Later(299_000);
         // A peer that has caught up, and only lacks a recent entry, does not extend the time.
         kit.Receive(3, new Fetch(E(1), 9, Range(3001, 3001)));
+        kit.Core.RepairSource.Receivers.Sent(Node(3), 1);
         Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // Where the disk is full, a new checkpoint makes room.
         kit.Core.DiskRoom(kit.Now, "full");

@@ -181,12 +181,14 @@ internal static class Generators
                 {
                     LeadCost = l.Item4,
                     WriteRate = n,
+                    SlowUplink = r,
+                    IsReceiving = !o.Item1,
                 }),
         [typeof(ReadIndexRequest)] =
             Gen.Select(AnEpoch, Number, Number, PeerMessage (e, r, n) => new ReadIndexRequest(e, r, n)),
         [typeof(ReadIndexReply)] =
             Gen.Select(AnEpoch, Number, Number, AUid, PeerMessage (e, r, n, u) => new ReadIndexReply(e, r, n, u)),
-        [typeof(Probe)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new Probe(e, n)),
+        [typeof(Probe)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new Probe(e, n) { Padding = (int)(n & 7) }),
         [typeof(Forward)] = Gen.Select(AnEpoch, ARequest, Gen.Bool, PeerMessage (e, r, writes) => new Forward(
             e,
             writes
@@ -202,16 +204,29 @@ internal static class Generators
             PeerMessage (e, run, n, c, l) => new ConfirmReply(e, run | 1, n) { Clock = c, Lease = l }),
         [typeof(ProbeReply)] =
             Gen.Select(AnEpoch, Number, ATime, PeerMessage (e, n, u) => new ProbeReply(e, n) { Uptime = u }),
-        [typeof(Fetch)] = Gen.Select(AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r)),
+        [typeof(Fetch)] = Gen.Select(
+            AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r) { MaxBytes = (int)(i % 1000) }),
         [typeof(Entries)] =
             Gen.Select(AnEpoch, Number, ABatch.Array[0, 4], PeerMessage (e, i, b) => new Entries(e, i, b)),
         [typeof(Compacted)] = Gen.Select(AnEpoch, Number, AUid, PeerMessage (e, i, u) => new Compacted(e, i, u)),
         [typeof(FetchState)] = Gen.Select(
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
-            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c) { TakesRows = i % 2 == 0, More = (int)(i % 5) }),
+            PeerMessage (e, i, u, c) => new FetchState(e, i, u, c)
+            {
+                TakesRows = i % 2 == 0,
+                More = (int)(i % 5),
+                MaxBytes = (int)(i % 1000),
+                Taken = i % 3 == 0 ? null : i % 7,
+            }),
         [typeof(StatePage)] = Gen.Select(
             AnEpoch, Number, Gen.OneOf(AChunk.Select(c => (StateChunk?)c), Gen.Const((StateChunk?)null)),
-            PeerMessage (e, i, c) => new StatePage(e, i, c) { NextId = -(i / 2), IsUrgent = i % 2 == 0 }),
+            PeerMessage (e, i, c) => new StatePage(e, i, c)
+            {
+                NextId = -(i / 2),
+                IsUrgent = i % 2 == 0,
+                WantsReport = i % 3 == 0,
+                Pauses = i % 5 == 0,
+            }),
     };
 
     /// <summary>Everything that a message says: records compare arrays by identity.</summary>

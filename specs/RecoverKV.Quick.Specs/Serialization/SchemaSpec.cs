@@ -162,6 +162,8 @@ public class SchemaSpec
                     Version = m.Version,
                     LeadCost = m.LeadCost.Ticks,
                     WriteRate = m.WriteRate,
+                    SlowUplink = m.SlowUplink,
+                    IsReceiving = m.IsReceiving,
                 };
             case ReadIndexRequest m:
                 return new Peer.ReadIndexRequest { Header = from, Epoch = epoch, Run = m.Run, Number = m.Number };
@@ -175,7 +177,8 @@ public class SchemaSpec
                     Index = m.Index.Value,
                 };
             case Probe m:
-                return new Peer.Probe { Header = from, Epoch = epoch, Number = m.Number };
+                var padding = ByteString.CopyFrom(new byte[m.Padding]);
+                return new Peer.Probe { Header = from, Epoch = epoch, Number = m.Number, Padding = padding };
             case Forward m:
                 var request = ByteString.CopyFrom(ClientCodec.Encode(m.Request).Written);
                 return m.Request is ForwardedWrites
@@ -214,6 +217,7 @@ public class SchemaSpec
                     Id = m.Id,
                     First = m.Range.First.Value,
                     Last = m.Range.Last.Value,
+                    MaxBytes = m.MaxBytes,
                 };
             case Entries m:
                 var entries = new Peer.Entries { Header = from, Epoch = epoch, Id = m.Id };
@@ -231,6 +235,8 @@ public class SchemaSpec
                     After = m.After is { } after ? ToSchema(after) : null,
                     TakesRows = m.TakesRows,
                     More = m.More,
+                    MaxBytes = m.MaxBytes,
+                    Taken = m.Taken + 1 ?? 0,
                 };
             case StatePage m:
                 return new Peer.StatePage
@@ -241,6 +247,8 @@ public class SchemaSpec
                     Chunk = m.Chunk is { } chunk ? ToSchema(chunk) : null,
                     NextId = m.NextId,
                     IsUrgent = m.IsUrgent,
+                    WantsReport = m.WantsReport,
+                    Pauses = m.Pauses,
                 };
             case Hello m:
                 var hello = new Peer.Hello { Header = from };

@@ -152,20 +152,19 @@ internal enum InjectedBugs
     PartsInAnyOrder,
 
     /// <summary>R10: the sequencer ignores the write rate that the sender of a state asks for.</summary>
-    [Replace("WriteBrake", "follower.WriteRate > 0", "false")]
+    [Replace("WriteBrake", "rate > 0", "false")]
     WritersNotSlowed,
 
     /// <summary>R3: a replica outside the in-sync set is sent every batch, however few of them arrive.</summary>
-    [Replace("BatchPipeline", "follower.Contiguous >= Truncated", "true")]
-    [Replace("BatchPipeline", "follower.Window.TryAdd(follower, Round, batch.First, bytes)", "true")]
+    [Replace("BatchPipeline", "follower.Window.HasRoom(bytes)", "true")]
     SlowLinkFlooded,
 
     /// <summary>R10: writers are slowed for a receiver that makes no progress.</summary>
-    [Replace("Receivers", "context.Now - peer.ProgressAt >= SlowFor * context.Timing.FetchTimeout", "false")]
+    [Replace("Receivers", "context.Now - peer.ProgressAt < Period * context.Timing.FetchTimeout", "true")]
     StalledReceiverSlows,
 
     /// <summary>R10: a checkpoint is kept for a receiver that has reported the end of its transfer.</summary>
-    [After("Receivers", "Release(NodeId node) =>", "_ = BUG ||")]
+    [Before("Receivers", "if (taken is null)", "if (BUG && taken is null) return;")]
     EndedTransferHeld,
 
     /// <summary>What adds data is taken without a look at the room that there is.</summary>
@@ -477,4 +476,56 @@ internal enum InjectedBugs
     /// <summary>R18: the first election after a start does not wait for the replicas of live nodes.</summary>
     [After("Election", "bool MayAwaitStart =>", "!BUG &&")]
     StartNotAwaited,
+
+    /// <summary>R3, R6: the window of an unknown link is as large as that of a fast one.</summary>
+    [After("FlowWindow", "private set; } = options.MinWindowBytes", "* (BUG ? 64 : 1)")]
+    WindowStartsLarge,
+
+    /// <summary>R3, R6: the window stays large when its link slows down.</summary>
+    [Replace("FlowWindow", "took > allowed", "false")]
+    WindowNeverShrinks,
+
+    /// <summary>R6, R10: entries and parts are requested again while they are arriving.</summary>
+    [Replace("FetchTracker", "context.IsDelivering(peer)", "false")]
+    RequestedWhileArriving,
+
+    /// <summary>R3: a batch is sent again while it is arriving.</summary>
+    [Replace("BatchPipeline", "follower.IsReceiving", "false")]
+    ResentWhileArriving,
+
+    /// <summary>R3, R8: a replica that is far behind gets batches, and is asked to join views.</summary>
+    [After("BatchPipeline", "IsNear(FollowerProgress follower) =>", "BUG ||")]
+    FarReplicaFollows,
+
+    /// <summary>R10: the brake holds the writes for nearly all of its cycle.</summary>
+    [After("WriteBrake", "context.Now + Hold", "* (BUG ? 2.2 : 1)")]
+    BrakeWithoutBound,
+
+    /// <summary>R10: the brake holds writes that have waited for long.</summary>
+    [Replace("WriteBrake", "last >= _queuedUpTo", "true")]
+    BrakeHoldsBacklog,
+
+    /// <summary>R10: writers stay slowed although the receiver does not gain on them.</summary>
+    [After("Receivers", "var helps =", "BUG ||")]
+    HopelessTransferSlows,
+
+    /// <summary>R10: the journal grows for as long as a receiver makes progress.</summary>
+    [Before("Receivers", "if (isSpent) GiveUp(peer);", "if (!BUG)")]
+    ReceiverNeverGivenUp,
+
+    /// <summary>R10: a receiver is given up although it gains on the writers.</summary>
+    [Replace("Receivers", "peer.Gains(Written)", "false")]
+    GainingReceiverGivenUp,
+
+    /// <summary>R10: a receiver that was given up begins its next transfer at once.</summary>
+    [Replace("StateTransfer", "query.Pauses", "false")]
+    PauseIgnored,
+
+    /// <summary>R8: a sequencer stays although writes wait for its own link.</summary>
+    [Replace("Bottleneck", "quick < view.View.Majority", "false")]
+    SlowSequencerStays,
+
+    /// <summary>R8: a node whose link is slow is a candidate like any other.</summary>
+    [Replace("ElectionTimer", "uplink.Rate > 0", "false")]
+    SlowSequencerReturns,
 }

@@ -1,4 +1,6 @@
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Simulation.Cluster;
@@ -10,14 +12,33 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
     private readonly List<StatePart> _parts = [];
     private Checkpoint? _checkpoint;
 
+    // The applied bytes of this process at the saved checkpoint, and at the one in progress.
+    private (long Saved, long Begun) _bytes;
+    private long _fileBytes = node.Disk.Saved.Bytes;
+
     /// <summary>Begins one some time from now.</summary>
     public void Plan()
     {
         var mean = cluster.Scenario.MeanBetweenCheckpoints;
-        if (mean > TimeSpan.Zero) Later(mean * (2 * random.Unit()), Begin);
+        if (cluster.Scenario.Links is { } links) Later(TimeSpan.FromMilliseconds(100), core => BeginIfDue(core, links));
+        else if (mean > TimeSpan.Zero) Later(mean * (2 * random.Unit()), BeginAtRandom);
     }
 
-    private void Begin(ReplicaCore core)
+    // By size, as a node does under load.
+    private void BeginIfDue(ReplicaCore core, LinkPlan links)
+    {
+        var (source, bytes) = (core.RepairSource, core.State.AppliedBytes - _bytes.Saved);
+        var limit = new CheckpointPolicy(new CheckpointSettings(long.MaxValue, links.CheckpointBytes))
+            .JournalLimit(_fileBytes);
+        source.Receivers.Sizes = (bytes, limit, _fileBytes);
+        var isDue = source.IsCheckpointInUse(node.Clock)
+            ? bytes >= limit && !source.Receivers.AnyAdvances(node.Clock)
+            : bytes >= links.CheckpointBytes;
+        if (isDue && !core.TakesState) Begin(core);
+        else Plan();
+    }
+
+    private void BeginAtRandom(ReplicaCore core)
     {
         // A journal of a few entries is at its limit here, so that many transfers slow the writers.
         core.RepairSource.Receivers.Sizes = (core.Applied - core.Checkpoints.SavedUid, 8, 0);
@@ -31,7 +52,13 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
             return;
         }
 
+        Begin(core);
+    }
+
+    private void Begin(ReplicaCore core)
+    {
         _parts.Clear();
+        _bytes.Begun = core.State.AppliedBytes;
         _checkpoint = core.Checkpoints.Begin();
         if (_checkpoint is null) Plan();
         else Later(Pause, Step);
@@ -52,6 +79,7 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
         {
             node.Disk.Save(node.Disk.Saved.With(_checkpoint, _parts));
             core.Checkpoints.Saved(_checkpoint);
+            if (cluster.Scenario.Links is not null) (_bytes.Saved, _fileBytes) = (_bytes.Begun, node.Disk.Saved.Bytes);
             cluster.Statistics.Checkpoints++;
             cluster.Trace.Add(
                 cluster.Scheduler.Now, "saved", node.Id.Name, "",

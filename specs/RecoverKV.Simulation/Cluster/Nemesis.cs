@@ -25,6 +25,9 @@ internal sealed partial class Nemesis
     public void Start()
     {
         if (_kinds.Length > 0) _cluster.Scheduler.After(_cluster.Scenario.FaultsBegin, Act);
+        var random = new Prng(_cluster.Scenario.Seed ^ 0xBA2D);
+        if (_cluster.Scenario.HasSlowLinks)
+            _cluster.Scheduler.After(_cluster.Scenario.FaultsBegin, () => LimitBandwidth(random));
         PlanLasting();
     }
 

@@ -29,6 +29,10 @@ internal sealed class SavedCheckpoint
         + Records.History.Values.Sum(r => r.Last - r.First + 1)
         + Records.Sessions.Values.Sum(s => 1L + s.Answers.Length);
 
+    /// <summary>The size of its keys, values and key history.</summary>
+    public long Bytes => Records.Keys.Values.Sum(record => (long)record.Key.Length + record.Value.Length)
+        + Records.History.Values.Sum(row => (long)row.Bytes.Length);
+
     /// <summary>The next one.</summary>
     public SavedCheckpoint With(Checkpoint checkpoint, IEnumerable<StatePart> parts)
     {
@@ -37,13 +41,14 @@ internal sealed class SavedCheckpoint
         return new SavedCheckpoint { Base = checkpoint.Base, Totals = checkpoint.State.Totals, Records = records };
     }
 
-    /// <summary>The part behind a cursor, of so many records at most; of one session only so many answers.</summary>
-    public StateChunk After(StateCursor? after, int records)
+    /// <summary>The part behind a cursor, of so many records at most; of one session only so many answers. It
+    /// ends with the record that reaches the bytes.</summary>
+    public StateChunk After(StateCursor? after, int records, long bytes = long.MaxValue)
     {
         var part = new StatePart();
         var cursor = after ?? new StateCursor(StateKind.Keys, default);
         bool IsFull() => part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count
-            + part.Access.Count == records;
+            + part.Access.Count == records || part.Bytes >= bytes;
         StateChunk Part(StateCursor? next) => new(part, next, Totals);
 
         if (cursor.Kind == StateKind.Keys)
@@ -75,7 +80,7 @@ internal sealed class SavedCheckpoint
             foreach (var row in Records.History.Values.Where(r => r.Last >= from))
             {
                 if (IsFull()) return Part(cursor);
-                var cut = row.Cut(Math.Max(from, row.First), 100 * records);
+                var cut = row.Cut(Math.Max(from, row.First), Math.Min(100 * records, bytes));
                 part.History.Add(cut);
                 cursor = new StateCursor(StateKind.History, default, cut.Last);
                 if (cut.Last < row.Last) return Part(cursor);

@@ -8,6 +8,9 @@ namespace RecoverKV.Simulation.Cluster;
 /// <summary>One run: nodes, network, clients, faults and the properties that must hold, all from one seed.</summary>
 internal sealed class SimulatedCluster
 {
+    // What Akka.Remote, TCP and IP add to a message.
+    private const int Framing = 150;
+
     private readonly Nemesis _nemesis;
 
     public SimulatedCluster(Scenario scenario, TextWriter? trace = null)
@@ -150,7 +153,7 @@ internal sealed class SimulatedCluster
         if (Scenario.Padding > 0) CheckSize(new PeerEnvelope(header, message));
         HasSlowHandover |= message is Handover { Slow: true };
         var isSpent = false;
-        Network.Send(from.Index, receiver.Index, () =>
+        Network.Send(from.Index, receiver.Index, () => PeerCodec.Encode(new(header, message)).Length + Framing, () =>
         {
             if (!receiver.IsUp || isSpent || (message is Confirm && receiver.IgnoresConfirm)) return;
             // R17: these are not repeated.

@@ -8,6 +8,8 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
     private readonly (TimeSpan Delay, double Loss)[] _links = new (TimeSpan, double)[scenario.Machines];
     private readonly TimeSpan[,] _closedUntil = new TimeSpan[scenario.Machines, scenario.Machines];
 
+    public LinkQueues Queues { get; } = new(scheduler, scenario);
+
     /// <summary>Share of messages lost now.</summary>
     public double Loss { get; set; } = scenario.Loss;
 
@@ -28,6 +30,7 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
     {
         _cuts.Clear();
         _held.Clear();
+        Queues.LiftLimits();
         Array.Clear(_links);
         Array.Clear(_closedUntil);
     }
@@ -53,6 +56,13 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
         {
             for (var i = 0; i < stuck.Count; i++) scheduler.After(TimeSpan.FromMilliseconds(0.1 * i), stuck[i]);
         };
+    }
+
+    /// <summary>Between nodes, for a message whose size matters on a slow link.</summary>
+    public void Send(int from, int to, Func<long> bytes, Action deliver)
+    {
+        if (!Queues.IsLimited(from, to)) Send(from, to, deliver);
+        else if (!Queues.TrySend(from, to, bytes(), () => Send(from, to, deliver))) Lost++;
     }
 
     /// <summary>Between nodes: what is under way when a link is cut is lost, too.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
@@ -14,6 +15,7 @@ internal sealed class SimulatedNode
     private readonly Prng _random, _traits;
     private readonly double _rate;
     private readonly Queue<Action> _inbox = new();
+    private readonly StrongBox<long> _slowUplink = new();
     private TimeSpan _clockOffset;
     private TimeSpan? _clockStoppedAt;
     private TimeSpan _pausedUntil;
@@ -151,6 +153,9 @@ internal sealed class SimulatedNode
             NewCluster = _random.Guid(),
             Agreed = Settings,
             EmbedsSequencer = false,
+            SlowUplink = _slowUplink,
+            IsDelivering = peer => _cluster.Find(peer) is { } from
+                && _cluster.Network.Queues.IsDelivering(from.Index, Index),
             WallClock = () => (uint)(1000 - Index + _cluster.Scheduler.Now.TotalSeconds),
             ReadsByMajority = _traits.Chance(_cluster.Scenario.MajorityReaders),
         };
@@ -208,6 +213,7 @@ internal sealed class SimulatedNode
         _life++;
         _inbox.Clear();
         Disk.Crash(failedWrite);
+        _cluster.Network.Queues.Close(Index);
         foreach (var client in _cluster.Clients) client.Ended(this);
         // The connections of a process end with it; those of a machine do not.
         foreach (var peer in _traits.Chance(0.5) ? _cluster.Nodes.Where(node => node != this) : [])
@@ -499,7 +505,9 @@ internal sealed class SimulatedNode
         var (parts, after) = (new List<StateChunk>(), serve.Request.After);
         while (Disk.Saved.Base.Applied == serve.Request.At && parts.Count <= serve.Request.More)
         {
-            parts.Add(Disk.Saved.After(after, _random.Between(1, 5)));
+            parts.Add(_cluster.Scenario.Links is null
+                ? Disk.Saved.After(after, _random.Between(1, 5))
+                : Disk.Saved.After(after, records: 1000, Core!.RepairSource.BytesFor(serve.Request.MaxBytes)));
             after = parts[^1].Next;
             if (after is null) break;
         }
@@ -512,7 +520,8 @@ internal sealed class SimulatedNode
         if (take.IsFirst) Disk.Incoming = new IncomingState { At = take.At };
         var taken = Disk.Incoming!.Take(take.Chunk);
         // After one that failed it waits for longer than all else takes, once the faults have ended.
-        var fails = _random.Chance(0.002) && _cluster.Scheduler.Now < _cluster.Scenario.FaultsEnd;
+        var fails = _random.Chance(0.002) && _cluster.Scheduler.Now < _cluster.Scenario.FaultsEnd
+            && _cluster.Scenario.Links is null;
         if (!taken || fails) (Disk.Incoming, taken) = (null, false);
         Input(core => core.StateTaken(Clock, taken));
     }
@@ -520,7 +529,7 @@ internal sealed class SimulatedNode
     // Or the process ends just before.
     private void Install(Effect.InstallState install)
     {
-        if (_random.Chance(0.9))
+        if (_random.Chance(0.9) || _cluster.Scenario.Links is not null)
         {
             _cluster.Statistics.Transfers++;
             _cluster.Trace.Add(

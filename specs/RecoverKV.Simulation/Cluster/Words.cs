@@ -12,6 +12,7 @@ internal static class Words
         Append m => $"Append e{m.Epoch} {Of(m.Batch)} committed {m.Committed}",
         Entries m => $"Entries e{m.Epoch} #{m.Id} {string.Join(' ', m.Batches.Select(Of))}",
         StatePage { Id: StateTransfer.EndId } m => $"StatePage e{m.Epoch} has it ended?",
+        FetchState { Taken: { } taken } m => $"FetchState e{m.Epoch} it has taken {taken} bytes",
         FetchState { Id: StateTransfer.EndId } m => $"FetchState e{m.Epoch} it has ended",
         FetchState m => $"FetchState e{m.Epoch} #{m.Id} at {m.At}{(m.After is null ? "" : ", what follows")}",
         StatePage m => $"StatePage e{m.Epoch} #{Math.Abs(m.Id)} "

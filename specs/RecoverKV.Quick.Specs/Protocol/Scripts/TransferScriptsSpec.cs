@@ -1,5 +1,5 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Bugs;
@@ -7,49 +7,120 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
 
-/// <summary>R10: what a sender, by default the follower n2, does for its receiver. The script sends the requests of
-/// the receiver n4, which takes 1 MB/s while clients offer 2 MB/s.</summary>
+/// <summary>R10: what a sender, by default the follower n2, does for its receiver. The script sends the requests and
+/// reports of the receiver n4, which by default takes 1.6 MB/s while a client writes up to 2 MB/s.</summary>
 public sealed class TransferScriptsSpec
 {
-    private const int Part = 100_000, State = 30 * Part, Limit = 2 * State;
+    private const int Value = 20_000, Writes = 100 * Value, State = 6_000_000, Limit = 4 * State;
 
     private LinkedCores _cluster = null!;
-    private int _sender;
-    private long _session, _writes, _parts;
+    private int _sender, _link, _callers;
+    private long _session, _writes, _taken, _journalBefore;
 
     private CoreKit Sender => _cluster[_sender];
 
-    private long JournalBytes => Sender.Core.State.AppliedBytes;
+    private Receivers Receivers => Sender.Core.RepairSource.Receivers;
+
+    private long JournalBytes => _journalBefore + Sender.Core.State.AppliedBytes;
 
     private bool IsHeld => Sender.Core.RepairSource.IsCheckpointInUse(Sender.Now);
 
-    private bool IsSlowed => _cluster.Responses<Effect.AnswerWrite>().Count() <= _writes;
+    private long Open => _writes + 1 - _cluster.Responses<Effect.AnswerWrite>().Count();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_writers_are_slowed_by_less_than_half_so_that_a_slower_receiver_gains(int sender)
+    {
+        StartSlowed(sender);
+        Assert.InRange(Speed(12_000), 0.5, 0.8);
+        Assert.True(IsHeld && Receivers.TooSlow is []);
+    }
 
     [Fact]
-    [ScriptOf(InjectedBugs.WritersNotSlowed)]
-    public void A_receiver_that_is_slower_than_the_writers_catches_up()
+    [ScriptOf(InjectedBugs.WritersNotSlowed, InjectedBugs.BrakeWithoutBound)]
+    public void No_rate_that_is_asked_for_halves_the_writes()
     {
-        foreach (var sender in Enumerable.Range(1, 2))
-        {
-            Start(sender);
-            while (_parts * Part < State + JournalBytes && JournalBytes < 2 * Limit) Run(100, Advance);
-            Script.Forbid("a journal of twice its limit", JournalBytes >= 2 * Limit);
-        }
+        Start();
+        _cluster.Tamper = (_, message) => message is HeartbeatAck ack ? ack with { WriteRate = 1 } : message;
+        Run(500);
+        Script.Forbid("a speed outside the bounds", Speed(2000) is < 0.5 or > 0.7);
+    }
+
+    [Fact]
+    [ScriptOf(InjectedBugs.BrakeHoldsBacklog)]
+    public void Writes_that_wait_anyway_are_not_held()
+    {
+        Start(options: o => o with { BatchRequests = 1, BatchesInFlight = 1 });
+        (_cluster.DiskDelay, _callers) = (_ => 20, 40);
+        Run(1000);
+        var unhindered = Speed(2000);
+        _cluster.Tamper = (_, message) => message is HeartbeatAck ack ? ack with { WriteRate = 1 } : message;
+        Run(500);
+        Script.Forbid("writes that wait a second", Speed(2000) < 0.95 * unhindered);
+    }
+
+    [Fact]
+    [ScriptOf(InjectedBugs.HopelessTransferSlows, InjectedBugs.ReceiverNeverGivenUp)]
+    public void A_receiver_whose_link_is_too_slow_is_named_and_then_given_up_for_a_while()
+    {
+        StartSlowed(link: 500_000);
+        Run(10_000);
+        Script.Forbid("slow writes for nothing", Speed(1000) < 0.95);
+        Assert.Matches(
+            @"^n4 cannot catch up: its link carries 0\.\d\d MB/s, and clients write 1\.\d\d MB/s$", Sender.Trouble);
+        _cluster.CutOff.Clear();
+        var queries = _cluster.Record(p => p.Message is StatePage { Id: 0 }, isLost: p => p.To == 4 || p.From == 4);
+        _journalBefore = 2 * Limit;
+
+        Run(1000);
+
+        Script.Forbid("a journal without a bound", IsHeld);
+        Assert.True(queries[^1].Message is StatePage { Pauses: true } && Receivers.TooSlow is [_]);
+        // The writes end, so the pause does too.
+        _callers = 0;
+        Run(21_000);
+        Assert.True(queries[^1].Message is StatePage { Pauses: false } && Receivers.TooSlow is []);
+    }
+
+    [Fact]
+    [ScriptOf(InjectedBugs.GainingReceiverGivenUp)]
+    public void A_receiver_that_gains_on_the_writers_keeps_a_longer_journal()
+    {
+        StartSlowed(link: 3_000_000);
+        _journalBefore = 3 * Limit;
+        Run(1000);
+        Script.Forbid("the end of a transfer that would succeed", !IsHeld);
+        _journalBefore = 8 * Limit;
+        Run(200);
+        Assert.False(IsHeld);
+    }
+
+    [Theory]
+    [InlineData(500_000, 0)]
+    [InlineData(3_000_000, 10_000)]
+    public void A_transfer_gives_way_to_writes_that_have_filled_the_disk(int link, int milliseconds)
+    {
+        StartSlowed(link: link);
+        _callers = 0;
+        Sender.DiskRoom("it is full");
+        if (milliseconds > 0) Run(milliseconds - 200);
+        Assert.True(IsHeld);
+        Run(300);
+        Assert.False(IsHeld);
     }
 
     [Fact]
     [ScriptOf(InjectedBugs.StalledReceiverSlows)]
-    public void Writes_go_on_and_regain_their_speed_if_the_receiver_only_repeats_its_request()
+    public void Writes_regain_their_speed_if_the_receiver_only_repeats_its_request()
     {
-        StartSlowed();
-        for (var second = 0; second < 11; second++)
-        {
-            var before = JournalBytes;
-            Run(1000, Ask);
-            Assert.True(JournalBytes > before);
-        }
-
-        Script.Forbid("slow writes for nothing", IsSlowed);
+        Start();
+        Run(1000);
+        _link = 0;
+        Run(10_500);
+        _journalBefore = Limit;
+        Run(500);
+        Script.Forbid("slow writes for nothing", Speed(1000) < 0.95);
     }
 
     [Fact]
@@ -58,7 +129,7 @@ public sealed class TransferScriptsSpec
         StartSlowed();
         _cluster.Input(_sender, (core, now) => core.Disconnected(now, Node(4)));
         Assert.False(Sender.Core.RepairSource.IsCheckpointBusy(Sender.Now));
-        _cluster.Until(() => !IsSlowed, 200);
+        _cluster.Until(() => Receivers.WriteRate == 0, 200);
         _cluster.Until(() => !IsHeld, 30_000);
     }
 
@@ -69,8 +140,8 @@ public sealed class TransferScriptsSpec
     public void A_silent_receiver_is_given_up_unless_it_may_be_installing(bool hasAll, bool fetches, bool isHeld)
     {
         Start();
-        Advance();
-        Sender.Core.RepairSource.Receivers.Sent(Node(4), Part, isLastPart: hasAll);
+        Ask();
+        Receivers.Sent(Node(4), Value, isLastPart: hasAll);
         if (fetches) Sender.Receive(4, new Fetch(_cluster.View.Epoch, 1, Range(1, 1)));
         _cluster.Wait(29_000);
         Assert.True(IsHeld);
@@ -84,7 +155,7 @@ public sealed class TransferScriptsSpec
         StartSlowed();
         _cluster.CutOff.Add(_sender);
         _cluster.UntilNextView();
-        _cluster.Until(() => !IsSlowed, 200);
+        Assert.InRange(Speed(1000), 0.95, 1.05);
     }
 
     [Fact]
@@ -92,7 +163,7 @@ public sealed class TransferScriptsSpec
     {
         StartSlowed();
         _cluster.Ask(MembershipAction.Remove, "n4");
-        _cluster.Until(() => !IsHeld && !IsSlowed, 200);
+        _cluster.Until(() => !IsHeld && Receivers.WriteRate == 0, 200);
     }
 
     [Fact]
@@ -101,7 +172,7 @@ public sealed class TransferScriptsSpec
         StartSlowed();
         Sender.Core.RepairSource.BackupProgressed(Sender.Now, hasMore: true);
         Sender.Core.Checkpoints.Saved(Sender.Core.Checkpoints.Begin()!);
-        _cluster.Until(() => !IsHeld && !IsSlowed, 200);
+        _cluster.Until(() => !IsHeld && Receivers.WriteRate == 0, 200);
     }
 
     [Fact]
@@ -109,7 +180,7 @@ public sealed class TransferScriptsSpec
     {
         Start();
         Sender.Core.Checkpoints.Saved(Sender.Core.Checkpoints.Begin()!);
-        Advance();
+        Ask();
         Assert.True(IsHeld);
         _cluster.Until(() => !IsHeld, 3100);
     }
@@ -140,53 +211,59 @@ public sealed class TransferScriptsSpec
         _cluster.UntilNextView();
         _cluster.Wait(300);
         isJammed = true;
-        Run(6000, () => { });
+        Run(6000);
         var writes = sent.Sum(packet => ((Append)packet.Message).Batch.Requests.Count);
         Assert.True(writes > 400);
         Script.Forbid("a queue without a bound", writes > 440);
         isJammed = false;
         sent.Clear();
-        Run(2000, () => { });
+        Run(2000);
         Assert.NotEmpty(sent);
     }
 
-    private void Start(int sender = 2)
+    private void Start(int sender = 2, int link = 1_600_000, Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
-        _cluster = new LinkedCores(3, waiting: 1) { CutOff = { 4 } };
+        _cluster = new LinkedCores(3, waiting: 1, change: options) { CutOff = { 4 } };
         _cluster.Ask(MembershipAction.Add, "n4");
         var open = WriteRequestCodec.Create(0, 1, 0, []);
         _cluster.Submit(open);
-        (_sender, _session, _writes, _parts) = (sender, _cluster.ResponseTo(open).Uid, 0, 0);
+        (_sender, _link, _callers, _session) = (sender, link, 1, _cluster.ResponseTo(open).Uid);
     }
 
-    private void StartSlowed()
+    private void StartSlowed(int sender = 2, int link = 1_600_000)
     {
-        Start();
-        Run(1000, Advance);
-        Assert.True(Sender.Core.RepairSource.Receivers.AreUrgent && !IsSlowed);
-        Run(1500, Advance);
-        Assert.True(IsHeld && IsSlowed);
+        Start(sender, link);
+        _journalBefore = Limit / 4;
+        Run(1500);
+        Assert.True(Receivers is { AreUrgent: true, WriteRate: 0 });
+        _journalBefore = Limit / 2;
+        Run(500);
+        Assert.True(IsHeld && Receivers.WriteRate > 0);
     }
 
-    private void Run(int milliseconds, Action receiver)
+    // The share of what the client offers that is written.
+    private double Speed(int milliseconds)
     {
-        for (var passed = 0; passed < milliseconds; passed += 100)
+        var before = _writes;
+        Run(milliseconds);
+        return (_writes - before) * Value * 1000.0 / milliseconds / Writes;
+    }
+
+    private void Run(int milliseconds)
+    {
+        for (var passed = 0; passed < milliseconds; passed += 10)
         {
-            receiver();
-            for (var i = 0; i < 10 && _writes - _cluster.Responses<Effect.AnswerWrite>().Count() < 20; i++)
-                _cluster.Submit(WriteRequestCodec.Create(_session, ++_writes, 0, [Put("k", new string('v', 20_000))]));
-            Sender.Core.RepairSource.Receivers.Sizes = (JournalBytes, Limit, State);
-            _cluster.Wait(100);
+            if (passed % 100 == 0) Ask();
+            if (Open < _callers)
+                _cluster.Submit(WriteRequestCodec.Create(_session, ++_writes, 0, [Put("k", new string('v', Value))]));
+            Receivers.Sizes = (JournalBytes, Limit, State);
+            _cluster.Wait(10);
         }
     }
 
-    private void Advance()
+    private void Ask()
     {
-        if (++_parts * Part <= State) Ask();
-        else Sender.Core.RepairSource.Receivers.AskedForEntries(Member(4), U(_parts));
-        Sender.Core.RepairSource.Receivers.Sent(Node(4), Part);
+        Sender.Receive(4, new FetchState(_cluster.View.Epoch, 1, Uid.Zero, null));
+        Sender.Receive(4, new FetchState(_cluster.View.Epoch, 0, Uid.Zero, null) { Taken = _taken += _link / 10 });
     }
-
-    private void Ask() => Sender.Receive(
-        4, new FetchState(_cluster.View.Epoch, _parts, Uid.Zero, new StateCursor(StateKind.Leases, default, _parts)));
 }

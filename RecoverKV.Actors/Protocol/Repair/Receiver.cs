@@ -1,0 +1,85 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol.Repair;
+
+/// <summary>R10: what the sender of a checkpoint knows about one receiver. Not thread-safe.</summary>
+/// <param name="member">The receiver.</param>
+/// <param name="checkpoint">The uid of the checkpoint that it copies.</param>
+/// <param name="now">When it began.</param>
+/// <param name="written">The bytes that the sender had applied until then.</param>
+internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, long written)
+{
+    private readonly long _writtenBefore = written;
+    private (TimeSpan At, long Taken, long Written) _period = (now, 0, written);
+    private long _taken;
+    private long? _reported;
+
+    public MemberId Member => member;
+
+    public Uid Checkpoint => checkpoint;
+
+    public TimeSpan AskedAt { get; set; }
+
+    public TimeSpan QueriedAt { get; set; } = now;
+
+    public TimeSpan BusyUntil { get; set; }
+
+    public bool IsDisconnected { get; set; }
+
+    /// <summary>When it last took something. This is in the future while it may be installing its copy.</summary>
+    public TimeSpan ProgressAt { get; set; } = Times.Never;
+
+    public bool MayBeInstalling { get; set; }
+
+    /// <summary>The bytes per second that it took, and that clients wrote, in the last period.</summary>
+    public (long Link, long Writes) Rates { get; set; }
+
+    public SlowMember Figures => new(member.Node.Name, Rates.Link, Rates.Writes);
+
+    public TimeSpan MeasuredAt => _period.At;
+
+    /// <summary>The write rate that is asked for; 0 for none, and null until one has been.</summary>
+    public long? Brake { get; set; }
+
+    /// <summary>Whether slowing the writers would not be enough.</summary>
+    public bool IsTooSlow { get; set; }
+
+    /// <summary>How many of its transfers in a row were given up.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>When it should try again; null unless this transfer was given up.</summary>
+    public TimeSpan? RetryAt { get; set; }
+
+    /// <summary>Whether clients have written anything since it began.</summary>
+    public bool HasFallenBack(long nowWritten) => nowWritten > _writtenBefore;
+
+    /// <summary>Whether it has taken clearly more than that, and so will catch up.</summary>
+    public bool Gains(long nowWritten) => _taken >= 1.05 * (nowWritten - _writtenBefore);
+
+    /// <summary>It was sent bytes. They count as taken if it reports nothing, like a node of 0.6.0.</summary>
+    public void Sent(TimeSpan at, long bytes)
+    {
+        if (_reported is null) Took(at, bytes);
+    }
+
+    /// <summary>It reports all that it has taken from any peer. A restart begins that count again.</summary>
+    public void Reported(TimeSpan at, long total)
+    {
+        Took(at, total < _reported ? total : total - (_reported ?? total));
+        _reported = total;
+    }
+
+    /// <summary>Ends a period, and computes the <see cref="Rates"/>.</summary>
+    public void Measure(TimeSpan at, long nowWritten)
+    {
+        var seconds = (at - _period.At).TotalSeconds;
+        Rates = ((long)((_taken - _period.Taken) / seconds), (long)((nowWritten - _period.Written) / seconds));
+        _period = (at, _taken, nowWritten);
+    }
+
+    private void Took(TimeSpan at, long bytes)
+    {
+        _taken += bytes;
+        if (bytes > 0) ProgressAt = Times.Max(ProgressAt, at);
+    }
+}
