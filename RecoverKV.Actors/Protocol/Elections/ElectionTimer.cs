@@ -79,6 +79,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, Quo
     public void SequencerLost(Func<NodeId, bool> isGone)
     {
         var turn = log.View.InSync.Count(node => !isGone(node) && (GoesLast || RankOf(node) < Rank));
+        if (uplink.Rate > 0) turn += Rank;
         (_dueAt, _roundTrips) = (context.Now + turn * _options.ElectionRankDelay, turn);
         (HasLostSequencer, _candidateHeardAt) = (true, Times.Never);
     }

@@ -201,6 +201,9 @@ public sealed record HeartbeatAck(
     /// <summary>R3: whether a message of the sequencer is still arriving.</summary>
     internal bool IsReceiving { get; init; }
 
+    /// <summary>R8: whether its disk is slow enough for batches to queue up.</summary>
+    internal bool HasSlowSyncs { get; init; }
+
     /// <summary>R5: false if the sender takes read leases from echoes, as a node of 0.5.0 may.</summary>
     internal bool UsesShortLease { get; init; }
 

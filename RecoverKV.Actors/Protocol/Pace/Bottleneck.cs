@@ -30,7 +30,7 @@ internal sealed class Bottleneck(ProtocolContext context)
         }
 
         var isBound = view.Batches.BytesInFlight >= context.Options.MinWindowBytes / 2 && IsQuick(view.Followers.Own)
-            && quick < view.View.Majority && !context.Timing.IsLate;
+            && !view.Followers.Own.HasSlowSyncs && quick < view.View.Majority && !context.Timing.IsLate;
         elapsed = Times.Min(elapsed, context.Options.HeartbeatInterval);
         _boundFor = Times.Min(3 * _window, Times.Max(TimeSpan.Zero, _boundFor + (isBound ? elapsed : -elapsed)));
         // The replica learns it early, because the followers may depose a sequencer whose heartbeats are held up.
@@ -38,6 +38,7 @@ internal sealed class Bottleneck(ProtocolContext context)
             context.TellReplica(new SequencerOutput.LinkIsSlow(view.Epoch, _rate = rate));
     }
 
+    // Batches also wait for a slow disk, which says nothing of the link.
     private bool IsQuick(FollowerProgress member) =>
-        member.Window.QueueingAt(context.Now) <= context.Options.FetchTimeout / 8;
+        member.HasSlowSyncs || member.Window.QueueingAt(context.Now) <= context.Options.FetchTimeout / 8;
 }

@@ -16,8 +16,15 @@ internal sealed class SlowUplink(ProtocolContext context, ReplicaLog log)
     // The rate counts only batches, although the link also carried fetched entries.
     private const int Recovered = 4;
 
+    // The round trips that TCP needs for the ping on an idle connection.
+    private const int SlowStart = 6;
+
+    private static readonly TimeSpan Instant = TimeSpan.FromTicks(1);
+
     private readonly StrongBox<long> _rate = context.Options.SlowUplink ?? new();
     private (TimeSpan At, long Bytes) _probe;
+    private TimeSpan _roundTrip;
+    private int _probes;
 
     /// <summary>The bytes per second that the link carried; 0 if it is not known to be slow.</summary>
     public long Rate { get => _rate.Value; private set => _rate.Value = value; }
@@ -29,17 +36,24 @@ internal sealed class SlowUplink(ProtocolContext context, ReplicaLog log)
     {
         if (Rate == 0 || context.Now - _probe.At < ProbeInterval * context.Options.Window) return;
         // On the connection to the sequencer, the ping would hold up acknowledgements.
-        var peers = log.View.InSync.Where(node => node != context.Self.Node).OrderBy(n => n == log.View.Sequencer);
+        NodeId[] others = [.. log.View.Members.Select(member => member.Node).Except([context.Self.Node])];
+        if (others.Length > 1) others = Array.FindAll(others, node => node != log.View.Sequencer);
         _probe = (context.Now, Math.Min(Math.Max(Rate, MinProbeBytes), context.Options.FetchBytes / 8 * 7));
-        foreach (var peer in peers.Take(1))
-            context.Send(peer, new Probe(Epoch.Zero, 0) { Clock = context.Now, Padding = (int)_probe.Bytes });
+        _roundTrip = TimeSpan.Zero;
+        if (others.Length == 0) return;
+        // The clocks tell the two replies apart.
+        var peer = others[_probes++ % others.Length];
+        context.Send(peer, new Probe(Epoch.Zero, 0) { Clock = context.Now - Instant });
+        context.Send(peer, new Probe(Epoch.Zero, 0) { Clock = context.Now, Padding = (int)_probe.Bytes });
     }
 
     public void OnReply(NodeId from, ProbeReply reply)
     {
-        if (from == context.Self.Node || reply.Clock != _probe.At) return;
-        var took = context.Now - _probe.At;
-        // One ping cannot measure a link that is faster still.
+        if (from == context.Self.Node) return;
+        if (reply.Clock == _probe.At - Instant) _roundTrip = context.Now - _probe.At;
+        if (reply.Clock != _probe.At) return;
+        // One ping cannot measure a link that is faster than a third of the tolerated delay.
+        var took = context.Now - _probe.At - SlowStart * _roundTrip;
         if (_probe.Bytes > Recovered * Rate * took.TotalSeconds || took < context.Options.ToleratedDelay / 3) Rate = 0;
     }
 }

@@ -39,9 +39,6 @@ internal sealed class FetchTracker(ProtocolContext context)
     private sealed record OpenFetch(NodeId Peer, UidRange Range, FlowMark Mark)
     {
         public TimeSpan SilentSince { get; set; } = Mark.At;
-
-        // A later fetch has been answered, so the link is not what holds this one up.
-        public bool IsOvertaken { get; set; }
     }
 
     /// <summary>The bytes of parts and missing entries that have arrived since the start.</summary>
@@ -70,7 +67,7 @@ internal sealed class FetchTracker(ProtocolContext context)
     {
         foreach (var (id, fetch) in _underWay)
         {
-            if (!fetch.IsOvertaken && IsArriving(fetch.Peer, fetch.Mark)) fetch.SilentSince = now;
+            if (IsArriving(fetch.Peer, fetch.Mark)) fetch.SilentSince = now;
             if (now - fetch.SilentSince <= context.Timing.FetchTimeout) continue;
             _underWay.Remove(id);
             Failed(now, fetch.Peer);
@@ -167,12 +164,9 @@ internal sealed class FetchTracker(ProtocolContext context)
     {
         if (!_underWay.TryGetValue(id, out var fetch) || fetch.Peer != peer) return null;
         _underWay.Remove(id);
-        foreach (var (otherId, other) in _underWay.Where(open => open.Value.Peer == peer))
-        {
-            if (otherId < id) other.IsOvertaken = true;
-            else other.SilentSince = context.Now;
-        }
-
+        // The responses to later fetches have waited behind this one.
+        foreach (var (otherId, other) in _underWay)
+            if (otherId > id && other.Peer == peer) other.SilentSince = context.Now;
         return fetch;
     }
 

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol.Repair;
@@ -9,14 +10,19 @@ namespace RecoverKV.Actors.Protocol.Repair;
 /// <param name="written">The bytes that the sender had applied until then.</param>
 internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, long written)
 {
-    private readonly long _writtenBefore = written;
     private (TimeSpan At, long Taken, long Written) _period = (now, 0, written);
     private long _taken;
     private long? _reported;
+    private StateCursor? _after;
+    private bool _repeats;
 
     public MemberId Member => member;
 
     public Uid Checkpoint => checkpoint;
+
+    public TimeSpan BegunAt { get; } = now;
+
+    public long WrittenBefore { get; } = written;
 
     public TimeSpan AskedAt { get; set; }
 
@@ -44,22 +50,20 @@ internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, lo
     /// <summary>Whether slowing the writers would not be enough.</summary>
     public bool IsTooSlow { get; set; }
 
-    /// <summary>How many of its transfers in a row were given up.</summary>
-    public int Failures { get; set; }
-
     /// <summary>When it should try again; null unless this transfer was given up.</summary>
     public TimeSpan? RetryAt { get; set; }
 
-    /// <summary>Whether clients have written anything since it began.</summary>
-    public bool HasFallenBack(long nowWritten) => nowWritten > _writtenBefore;
+    /// <summary>Whether it has taken clearly more than clients have written since it began.</summary>
+    public bool Gains(long nowWritten) => _taken >= 1.05 * (nowWritten - WrittenBefore);
 
-    /// <summary>Whether it has taken clearly more than that, and so will catch up.</summary>
-    public bool Gains(long nowWritten) => _taken >= 1.05 * (nowWritten - _writtenBefore);
+    /// <summary>It has asked for the part after a cursor, or with null for the first one or for entries.</summary>
+    public void Asked(StateCursor? after) => (_repeats, _after) = (after?.IsAt(_after) == true, after);
 
-    /// <summary>It was sent bytes. They count as taken if it reports nothing, like a node of 0.6.0.</summary>
+    /// <summary>It was sent bytes. A node of 0.6.0 reports nothing, so they count as taken unless it repeats
+    /// itself.</summary>
     public void Sent(TimeSpan at, long bytes)
     {
-        if (_reported is null) Took(at, bytes);
+        if (_reported is null && !_repeats) Took(at, bytes);
     }
 
     /// <summary>It reports all that it has taken from any peer. A restart begins that count again.</summary>
@@ -72,7 +76,7 @@ internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, lo
     /// <summary>Ends a period, and computes the <see cref="Rates"/>.</summary>
     public void Measure(TimeSpan at, long nowWritten)
     {
-        var seconds = (at - _period.At).TotalSeconds;
+        var seconds = Math.Max(0.001, (at - _period.At).TotalSeconds);
         Rates = ((long)((_taken - _period.Taken) / seconds), (long)((nowWritten - _period.Written) / seconds));
         _period = (at, _taken, nowWritten);
     }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol.Repair;
@@ -12,11 +13,11 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     // installing its copy.
     private const int KeepFor = 300;
 
-    // The time over which rates are measured. It covers the largest value at 1 Mbit/s.
+    // The time over which rates are measured. It covers a value of 1 MiB at 1 Mbit/s.
     private const int Period = 10;
 
-    // The first pause of a peer that was given up, and the longest. Each one doubles the last.
-    private const int FirstPause = 60, MaxPause = 600;
+    // The first pause of a peer that was given up, and the longest. Each doubles the last, unless that is forgotten.
+    private const int FirstPause = 60, MaxPause = 600, Forgotten = 3600;
 
     // A peer may have to verify and load the complete copy. It gets one fetch timeout for so many bytes.
     private const long InstallBytes = 8 * 1024 * 1024;
@@ -24,8 +25,14 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     // The share of their speed that the WriteBrake leaves the writers.
     private const double Braked = 0.6;
 
+    // A sequencer of 0.6.0 obeys any rate.
+    private const long MinWriteRate = 32 * 1024;
+
     private readonly Dictionary<NodeId, Receiver> _all = [];
-    private TimeSpan _expectedUntil = Times.Never, _hadSpaceAt;
+
+    // The last pause of each node that was given up, and its end.
+    private readonly Dictionary<NodeId, (TimeSpan Length, TimeSpan End)> _pauses = [];
+    private TimeSpan _expectedUntil = Times.Never;
 
     /// <summary>From the host: the bytes of the journal after the checkpoint, their limit, and the checkpoint's
     /// size.</summary>
@@ -59,22 +66,19 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     /// it could miss every one.</summary>
     public void CameTooLate() => _expectedUntil = context.Now + 3 * context.Timing.FetchTimeout;
 
-    public void AskedForPart(MemberId from)
+    public void AskedForPart(MemberId from, StateCursor? after)
     {
         _expectedUntil = Times.Never;
-        var earlier = Find(from);
-        if (earlier is not { } peer || (peer.RetryAt is not null && peer.Checkpoint != checkpoints.SavedUid))
-        {
+        if (Find(from) is not { } peer || (peer.RetryAt is not null && peer.Checkpoint != checkpoints.SavedUid))
             peer = _all[from.Node] = new Receiver(from, checkpoints.SavedUid, context.Now, Written);
-            peer.Failures = earlier?.Failures ?? 0;
-        }
-
+        peer.Asked(after);
         (peer.AskedAt, peer.BusyUntil, peer.IsDisconnected) = (context.Now, context.Now + Patience, false);
     }
 
     public void AskedForEntries(MemberId from, Uid first)
     {
         if (Find(from) is not { } peer) return;
+        peer.Asked(null);
         peer.MayBeInstalling &= first <= peer.Checkpoint;
         if (first < log.Entries.MemoryFrom) KeepEntriesFor(peer);
         else peer.BusyUntil = context.Now;
@@ -111,7 +115,6 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     public void Tick()
     {
         WriteRate = 0;
-        if (!quota.IsDiskFull) _hadSpaceAt = context.Now;
         foreach (var (node, peer) in _all)
         {
             if (HasEnded(peer, context.Now, KeepFor))
@@ -139,13 +142,12 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             && context.Now - peer.ProgressAt < Period * context.Timing.FetchTimeout;
         if (peer.Brake > 0 && !mayBrake) peer.Brake = 0;
         if (age >= Period * Timeout || (mayBrake && peer.Brake is null && age >= Timeout)) Measure(peer, mayBrake);
-        if (peer.RetryAt is not null || !peer.HasFallenBack(Written) || context.Now - peer.ProgressAt >= Patience)
-            return;
+        if (peer.RetryAt is not null || context.Now - peer.ProgressAt >= Patience) return;
         // Writers that cannot be slowed leave a longer journal, which is worth keeping for a peer that gains on them.
-        var isSpent = peer.Gains(Written)
-            ? Sizes.Journal / 8 >= Sizes.Limit || context.Now - _hadSpaceAt >= Period * Timeout
-            : Sizes.Journal / 2 >= Sizes.Limit || quota.IsDiskFull;
-        if (isSpent) GiveUp(peer);
+        var isSpent = context.Now - peer.BegunAt >= Period * Timeout
+            && Sizes.Journal / (peer.Gains(Written) ? 8 : 2) >= Sizes.Limit;
+        // A disk that is full of data would stay so after a checkpoint.
+        if (isSpent || (quota.IsDiskFull && Written - peer.WrittenBefore >= Sizes.Limit / 16)) GiveUp(peer);
     }
 
     private void Measure(Receiver peer, bool mayBrake)
@@ -161,10 +163,16 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             return;
         }
 
-        // The first period shows how far the writers can be slowed. They stay so only while that lets the peer gain.
-        var helps = peer.Brake is null || link > (peer.Brake > 0 ? 1 : Braked) * writes;
         peer.IsTooSlow = AreUrgent && link > 0 && link < (peer.Brake > 0 ? 1 : Braked) * writes;
-        if (!mayBrake) return;
+        // The first period shows how far the writers can be slowed. They stay so only while that lets the peer gain,
+        // and while it needs that.
+        var helps = peer.Brake is null || link > (peer.Brake > 0 ? 1 : Braked) * writes;
+        if (!mayBrake || !helps || writes <= Braked * link)
+        {
+            if (peer.Brake > 0) peer.Brake = 0;
+            return;
+        }
+
         if (peer.Brake is null)
         {
             context.Log(
@@ -173,14 +181,17 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
                 + $"journal has grown by {Sizes.Journal >> 20} MiB since the checkpoint that it copies");
         }
 
-        // A sequencer of 0.6.0 obeys any rate.
-        peer.Brake = !helps ? 0 : peer.Brake > 0 ? peer.Brake : Math.Max(1, Math.Max(link, writes) / 2);
+        if (peer.Brake is null or 0) peer.Brake = Math.Max(MinWriteRate, Math.Max(link, writes) / 2);
     }
 
     private void GiveUp(Receiver peer)
     {
         if (peer.Rates == default) peer.Measure(context.Now, Written);
-        var pause = Math.Min(MaxPause, FirstPause << Math.Min(peer.Failures++, 4)) * Timeout;
+        var node = peer.Member.Node;
+        var pause = _pauses.TryGetValue(node, out var last) && context.Now - last.End < Forgotten * Timeout
+            ? Times.Min(2 * last.Length, MaxPause * Timeout)
+            : FirstPause * Timeout;
+        _pauses[node] = (pause, context.Now + pause);
         (peer.RetryAt, peer.IsTooSlow, peer.Brake, peer.QueriedAt) = (context.Now + pause, true, 0, Times.Never);
         context.Log(
             LogEvents.StateTransferGivenUp,

@@ -71,7 +71,7 @@ internal sealed class RepairSource(
         else if (message.At != checkpoints.SavedUid) Refuse(from.Node, message);
         else
         {
-            receivers.AskedForPart(from);
+            receivers.AskedForPart(from, message.After);
             var more = Math.Clamp(message.More, 0, _options.FetchesInFlight - 1);
             context.Emit(new Effect.ServeState(from.Node, message with { More = more }));
         }

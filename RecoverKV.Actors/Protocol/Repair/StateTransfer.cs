@@ -174,7 +174,7 @@ internal sealed class StateTransfer(
         if (_previous is not null && log.IsInSync) _previous = null;
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
-        if (transfer.Id != 0 && transfer.Early.Count == 0 && fetches.IsArriving(transfer.Donor, transfer.Mark))
+        if (transfer.Id != 0 && fetches.IsArriving(transfer.Donor, transfer.Mark))
             transfer.SilentSince = transfer.SentAt = context.Now;
         var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.Timing.FetchTimeout;
         if (log.Contiguous >= transfer.At) Abandon();

@@ -100,6 +100,7 @@ internal sealed class Follower(
             WriteRate = receivers.WriteRate,
             SlowUplink = uplink.Rate,
             IsReceiving = context.IsDelivering(log.View.Sequencer),
+            HasSlowSyncs = journal.SyncTimeAt(context.Now) > context.Options.FetchTimeout / 16,
             UsesShortLease = true,
             MayRest = rest.MayRest,
         };

@@ -13,8 +13,9 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class BatchPipeline(
     ProtocolContext context, View view, WriteQueue queue, FollowerSet followers, Uid committed)
 {
-    // The slowest link that is assumed at first, in bytes per millisecond. Each resend halves the assumption.
-    private const int MinLinkRate = 125;
+    // The slowest link that is assumed at first, in bytes per millisecond, for a small window and for a large one. Each
+    // resend halves the assumption.
+    private const int MinLinkRate = 125, FastLinkRate = 1024;
 
     // A replica that lags by this many heartbeat rounds, beside its distance, still follows the log.
     private const int RecentRounds = 4;
@@ -79,6 +80,11 @@ internal sealed class BatchPipeline(
     /// trips, and a few entries are no lag.</summary>
     public bool IsNear(FollowerProgress follower) =>
         follower.Contiguous + _options.BatchesInFlight >= CommittedBefore(RecentRounds + 3 * (_round - follower.Round));
+
+    /// <summary>Whether a member reports that a batch is still arriving. What arrives may be another space's, so that
+    /// counts only for the time that the batches need at an eighth of the slowest link.</summary>
+    public bool IsReceiving(FollowerProgress follower) => follower.IsReceiving
+        && context.Now - follower.ProgressAt < TimeSpan.FromMilliseconds(8 * BytesInFlight / MinLinkRate);
 
     /// <summary>Sends as many batches as may be sent now.</summary>
     public void Send()
@@ -195,8 +201,9 @@ internal sealed class BatchPipeline(
     // member reports a message that takes long, unless the heartbeats wait behind it too.
     private bool IsOverdue(FollowerProgress follower)
     {
-        if (follower.Contiguous >= Last || follower.IsReceiving) return false;
-        var inTransit = TimeSpan.FromMilliseconds(BytesInFlight / MinLinkRate);
+        if (follower.Contiguous >= Last || IsReceiving(follower)) return false;
+        var rate = Math.Clamp(follower.Window.Flow.Bytes / 1000, MinLinkRate, FastLinkRate);
+        var inTransit = TimeSpan.FromMilliseconds(BytesInFlight / rate);
         if (inTransit > context.Timing.ResendInterval && context.Now - follower.HeardAt > context.Timing.ResendInterval)
             return false;
         inTransit = Times.Min(inTransit, _options.FetchTimeout) * (1 << follower.Resends);

@@ -73,6 +73,9 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <inheritdoc cref="HeartbeatAck.IsReceiving"/>
     public bool IsReceiving { get; private set; }
 
+    /// <inheritdoc cref="HeartbeatAck.HasSlowSyncs"/>
+    public bool HasSlowSyncs { get; private set; }
+
     /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
     public (long Run, TimeSpan Clock) Echo { get; private set; }
 
@@ -135,7 +138,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
             (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
 
-        (WriteRate, SlowUplink, IsReceiving) = (ack.WriteRate, ack.SlowUplink, ack.IsReceiving);
+        (WriteRate, SlowUplink) = (ack.WriteRate, ack.SlowUplink);
+        (IsReceiving, HasSlowSyncs) = (ack.IsReceiving, ack.HasSlowSyncs);
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
         (UsesShortLease, MayRest) = (UsesShortLease && ack.UsesShortLease, ack.MayRest);

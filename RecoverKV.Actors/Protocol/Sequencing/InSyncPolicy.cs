@@ -95,7 +95,7 @@ internal sealed class InSyncPolicy(
         var successor = view.Followers.InSync
             .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (to is null || f.Member.Node == to))
             .MaxBy(f => (!f.IsDisconnected, f.SlowUplink == 0, f.Contiguous));
-        if (successor is null || (isOptional && successor.SlowUplink > 0)) return false;
+        if (successor is null || (isOptional && HasSlowerLink(view, successor))) return false;
         context.Send(successor.Member.Node, new Handover(view.Epoch));
         return true;
     }
@@ -108,12 +108,15 @@ internal sealed class InSyncPolicy(
         // A survey is the better judge, but takes longer.
         var (inTurn, rate) = (holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero, bottleneck.Rate);
         if (own.LeadCost == TimeSpan.Zero && !inTurn && rate == 0) return false;
-        if (context.Timing.IsLate || context.Now < _nextHandoverAt) return false;
+        // The rates keep the role from going round, so a slow link need not wait out the pause.
+        if (context.Timing.IsLate || context.Now < (rate > 0 ? _handoverEndsAt + _options.Window : _nextHandoverAt))
+            return false;
         // If all links are slow, the role stays with the node that has tried last, unless another was much faster.
         var successor = view.Followers.All.ToArray()
             .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
             .Where(f => rate > 0 ? f.SlowUplink == 0 || f.SlowUplink > 2 * rate
-                : f.SlowUplink == 0 && (inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own)))
+                : !HasSlowerLink(view, f)
+                    && (inTurn ? f.Round >= view.Rounds.CompletedRound : pace.WouldLeadFaster(f, own)))
             .OrderBy(f => !f.IsInSync).ThenBy(f => f.LeadCost).FirstOrDefault();
         if (successor is null) return false;
         var reason = rate > 0 ? $"because writes wait for its own link, which carries {SlowMember.Show(rate)}"
@@ -190,7 +193,7 @@ internal sealed class InSyncPolicy(
 
     // The member responds, but its disk completes no write, so nothing is committed.
     private bool IsStalled(LedView view, FollowerProgress follower, bool hasReportedTrouble = false) =>
-        follower.Contiguous < view.Batches.Last && !follower.IsReceiving
+        follower.Contiguous < view.Batches.Last && !view.Batches.IsReceiving(follower)
         && (context.Now - follower.BehindSince > StallFactor * view.SilenceLimit
             || context.Now - follower.ProgressAt > (hasReportedTrouble
                 ? view.SilenceLimit
@@ -204,6 +207,9 @@ internal sealed class InSyncPolicy(
         && follower.Contiguous + ((long)_options.BatchRequests * _options.BatchesInFlight) >= view.Batches.Committed
         && follower.Contiguous >= replica.Truncated && view.Batches.IsNear(follower)
         && follower is { HasLeft: false, IsCutOff: false };
+
+    private static bool HasSlowerLink(LedView view, FollowerProgress member) => member.SlowUplink > 0
+        && (view.Followers.Own.SlowUplink == 0 || view.Followers.Own.SlowUplink > 2 * member.SlowUplink);
 
     private static bool IsMajority(LedView view, int count) => count >= view.View.Majority;
 }

@@ -29,6 +29,7 @@ internal static class FiguresCodec
         writer.Int(16, (long)figures.Standing);
         foreach (var member in figures.Pool) Write(writer, 17, member);
         writer.Int(18, (long)figures.Outside);
+        foreach (var member in figures.SlowMembers) Write(writer, 19, member);
         if (figures.ConsoleUrl is { } console) writer.String(21, console);
         if (figures.Archive is { } archive) Write(writer, 22, archive);
         writer.Bool(23, figures.HasSpaces);
@@ -39,7 +40,6 @@ internal static class FiguresCodec
         writer.Bool(28, figures.PoolFaults is not null);
         foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
         if (figures.Memory is { } memory) Write(writer, 31, memory);
-        foreach (var member in figures.SlowMembers) Write(writer, 32, member);
         writer.End(mark);
     }
 
@@ -75,7 +75,7 @@ internal static class FiguresCodec
             TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
             SlowMajority = m.Int(27),
             Memory = m.Message(31, DecodeMemory),
-            SlowMembers = m.Messages(32, DecodeSlowMember, ClientLimits.Nodes),
+            SlowMembers = m.Messages(19, DecodeSlowMember, ClientLimits.Nodes),
             PoolFaults = m.Bool(28) ? m.Messages(29, DecodeFault, ClientLimits.Nodes) : null,
         };
     }

@@ -118,6 +118,35 @@ public sealed class FlowControlSpec
     }
 
     [Fact]
+    public void A_small_batch_is_sent_again_although_the_member_receives_those_of_another_space()
+    {
+        var kit = Sequencer();
+        kit.Submit(Ann, R(1));
+        kit.Receive(3, Ack(kit, 2, round: 1, contiguous: 0) with { IsReceiving = true });
+        Assert.Contains(kit.Wait(300).SentTo(3), message => message is Append _);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_sequencer_hands_over_if_batches_queue_up_unless_that_is_for_the_disks(bool hasSlowSyncs)
+    {
+        var kit = Sequencer(options: OfNode);
+        kit.Submit(Ann, R(1));
+        kit.AllAcknowledge(1);
+        kit.Submit(Ann, Write(1, 2, Put("k", new string('v', 1_000_000))));
+        kit.DiskCatchesUp();
+        List<Effect> effects = [];
+        for (var round = 1; round <= 30; round++)
+        {
+            var ack = Ack(kit, 2, round, contiguous: 1) with { HasSlowSyncs = hasSlowSyncs };
+            effects.AddRange([.. kit.Receive(2, ack), .. kit.Receive(3, ack), .. kit.Wait(100)]);
+        }
+
+        Assert.Equal(!hasSlowSyncs, effects.Exists(Sends<Handover>));
+    }
+
+    [Fact]
     [ScriptOf(InjectedBugs.FarReplicaFollows)]
     public void A_replica_that_is_far_behind_gets_only_heartbeats_and_is_not_admitted()
     {

@@ -38,14 +38,19 @@ public sealed class SlowUplinkSpec
     }
 
     [Theory]
-    [InlineData(500, 3)]
-    [InlineData(10, 1)]
-    public void The_pool_gives_the_role_back_only_after_a_large_ping_was_fast(int delay, int sequencer)
+    [InlineData(0, 500, 3)]
+    [InlineData(0, 10, 1)]
+    [InlineData(100, 500, 1)]
+    public void The_pool_gives_the_role_back_only_after_a_large_ping_was_fast(int distance, int delay, int sequencer)
     {
-        _cluster.Delay = (from, to) => (from, to) == (1, 2) ? delay : 0;
+        _cluster.Delay = (from, to) => (from, to) == (1, 2) ? distance : 0;
+        var pings = _cluster.Hold(packet => packet.Message is Probe { Padding: > 0 });
         var move = _cluster.Request(MembershipAction.MoveSequencer, "n1");
         _cluster.AskOnce(move);
-        _cluster.StaysInView(20_000);
+        _cluster.Until(() => pings.Count > 0, 20_000);
+        _cluster.StaysInView(delay);
+        _cluster.Input(2, (core, now) => core.Receive(now, pings[0].Header, pings[0].Message));
+        _cluster.Wait(300);
 
         _cluster.AskOnce(move);
         _cluster.Wait(2000);

@@ -183,6 +183,7 @@ internal static class Generators
                     WriteRate = n,
                     SlowUplink = r,
                     IsReceiving = !o.Item1,
+                    HasSlowSyncs = n % 2 == 0,
                 }),
         [typeof(ReadIndexRequest)] =
             Gen.Select(AnEpoch, Number, Number, PeerMessage (e, r, n) => new ReadIndexRequest(e, r, n)),
@@ -216,7 +217,7 @@ internal static class Generators
                 TakesRows = i % 2 == 0,
                 More = (int)(i % 5),
                 MaxBytes = (int)(i % 1000),
-                Taken = i % 3 == 0 ? null : i % 7,
+                Taken = i % 3 == 0 ? null : i & 7,
             }),
         [typeof(StatePage)] = Gen.Select(
             AnEpoch, Number, Gen.OneOf(AChunk.Select(c => (StateChunk?)c), Gen.Const((StateChunk?)null)),

@@ -164,6 +164,7 @@ public class SchemaSpec
                     WriteRate = m.WriteRate,
                     SlowUplink = m.SlowUplink,
                     IsReceiving = m.IsReceiving,
+                    HasSlowSyncs = m.HasSlowSyncs,
                 };
             case ReadIndexRequest m:
                 return new Peer.ReadIndexRequest { Header = from, Epoch = epoch, Run = m.Run, Number = m.Number };

@@ -510,7 +510,7 @@ internal enum InjectedBugs
     HopelessTransferSlows,
 
     /// <summary>R10: the journal grows for as long as a receiver makes progress.</summary>
-    [Before("Receivers", "if (isSpent) GiveUp(peer);", "if (!BUG)")]
+    [After("Receivers", "var isSpent =", "!BUG &&")]
     ReceiverNeverGivenUp,
 
     /// <summary>R10: a receiver is given up although it gains on the writers.</summary>
@@ -526,6 +526,6 @@ internal enum InjectedBugs
     SlowSequencerStays,
 
     /// <summary>R8: a node whose link is slow is a candidate like any other.</summary>
-    [Replace("ElectionTimer", "uplink.Rate > 0", "false")]
+    [Replace("ElectionTimer", "!log.IsInSync || uplink.Rate > 0", "!log.IsInSync")]
     SlowSequencerReturns,
 }

@@ -89,24 +89,29 @@ public sealed class TransferScriptsSpec
     {
         StartSlowed(link: 3_000_000);
         _journalBefore = 3 * Limit;
-        Run(1000);
+        Run(9000);
         Script.Forbid("the end of a transfer that would succeed", !IsHeld);
         _journalBefore = 8 * Limit;
         Run(200);
         Assert.False(IsHeld);
     }
 
-    [Theory]
-    [InlineData(500_000, 0)]
-    [InlineData(3_000_000, 10_000)]
-    public void A_transfer_gives_way_to_writes_that_have_filled_the_disk(int link, int milliseconds)
+    [Fact]
+    public void A_transfer_gives_way_on_a_full_disk_only_if_a_checkpoint_would_free_space()
     {
-        StartSlowed(link: link);
+        Start();
+        Run(100);
         _callers = 0;
         Sender.DiskRoom("it is full");
-        if (milliseconds > 0) Run(milliseconds - 200);
+        Run(20_000);
         Assert.True(IsHeld);
-        Run(300);
+
+        Sender.DiskRoom(null);
+        _callers = 1;
+        Run(1000);
+        Sender.DiskRoom("it is full");
+        Run(20);
+
         Assert.False(IsHeld);
     }
 
