@@ -91,7 +91,11 @@ class Cluster:
         limit(None)
         for node in (1, 2, 3):
             self.start(node)
-        until("a first write", 60, lambda: self.put(1))
+        try:
+            self.put(1)
+        except SystemExit:
+            self.__exit__(True)
+            raise
         return self
 
     def __exit__(self, failure, *_):
@@ -105,8 +109,8 @@ class Cluster:
     def arguments(self, node):
         members = ", ".join(f'"n{i}@{NET}.{i}:{PORT}"' for i in (1, 2, 3))
         lines = [f"node = n{node}", f"members = [{members}]", f'data = "{self.folder}/n{node}"', "tls.mode = off",
-                 "log-level = INFO", f'etcd {{ enabled = on, host = "{NET}.{node}" }}',
-                 f'http {{ enabled = on, host = "{NET}.{node}", port = 8080 }}', *self.settings]
+                 "log-level = INFO", f'etcd {{ enabled = on, tls = off, host = "{NET}.{node}" }}',
+                 f'http {{ enabled = on, tls = off, host = "{NET}.{node}", port = 8080 }}', *self.settings]
         with open(f"{self.folder}/n{node}.conf", "w") as file:
             file.write("recoverkv {\n" + "\n".join(lines) + "\n}\n")
         return ["node", "--config", file.name]
@@ -125,7 +129,6 @@ class Cluster:
         writers = Writers(4, size, count)
         until("the data is written", 120, lambda: writers.count >= count)
         writers.stop()
-        return True
 
     def run(self, *arguments):
         line = [PROGRAM, *arguments, "--contact", f"{NET}.1:{PORT},{NET}.2:{PORT}"]
