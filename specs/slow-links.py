@@ -126,7 +126,7 @@ class Cluster:
         process.wait()
 
     def put(self, count, size=10):
-        writers = Writers(4, size, count)
+        writers = Writers(4, size, keys=sys.maxsize)
         until("the data is written", 120, lambda: writers.count >= count)
         writers.stop()
 

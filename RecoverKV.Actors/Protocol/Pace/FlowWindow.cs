@@ -39,10 +39,11 @@ internal sealed class FlowWindow(ProtocolOptions options)
     /// <summary>What a request for entries or parts says about their size: 0 if the sender may choose.</summary>
     public int RequestBytes => MessageBytes < options.FetchBytes ? (int)MessageBytes : 0;
 
-    /// <summary>How many such responses may be on their way.</summary>
-    public int Responses => (int)Math.Clamp(
-        Math.Round((double)Bytes / Math.Max(Math.Min(MessageBytes, options.FetchBytes), _lastBytes)), 1,
-        options.FetchesInFlight);
+    /// <summary>How many such responses may be on their way. With only one, the link is idle for a round trip between
+    /// two, which matters unless a record takes it seconds.</summary>
+    public int Responses => (int)Math.Min(options.FetchesInFlight, Math.Max(
+        Bytes / Math.Max(Math.Min(MessageBytes, options.FetchBytes), _lastBytes),
+        _lastBytes < 2 * Rate * options.FetchTimeout.TotalSeconds ? 2 : 1));
 
     public FlowMark Mark(TimeSpan now) => new(now, _delivered);
 

@@ -192,11 +192,12 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             ? Times.Min(2 * last.Length, MaxPause * Timeout)
             : FirstPause * Timeout;
         _pauses[node] = (pause, context.Now + pause);
-        (peer.RetryAt, peer.IsTooSlow, peer.Brake, peer.QueriedAt) = (context.Now + pause, true, 0, Times.Never);
+        (peer.RetryAt, peer.Brake, peer.QueriedAt) = (context.Now + pause, 0, Times.Never);
+        peer.IsTooSlow = !quota.IsDiskFull || peer.Rates.Link < peer.Rates.Writes;
         context.Log(
             LogEvents.StateTransferGivenUp,
             $"{context.Self} gives up a state transfer, and tries again within {pause.TotalSeconds:0} s: "
-            + peer.Figures);
+            + (quota.IsDiskFull ? $"the writes that {node} lacks have filled the disk" : peer.Figures));
     }
 
     private void KeepEntriesFor(Receiver peer)
