@@ -74,7 +74,8 @@ internal sealed class LinkDrill(SimulatedCluster cluster, LinkPlan plan)
         member.Start();
         if (plan.CarriesWrites)
         {
-            var time = backlog / (plan.Rate * (0.9 - plan.Load)) * Second;
+            // At 1 Mbit/s, heartbeats and headers take 6% of the link, and round trips leave as much unused.
+            var time = backlog / (plan.Rate * (0.85 - plan.Load)) * Second;
             var before = _bulk.Written;
             CatchUp(member, time + 15 * Second);
             var needed = backlog + _bulk.Written - before;
