@@ -5,7 +5,7 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Network;
 
-public class FrameLinkSpec
+public sealed class FrameLinkSpec
 {
     private const int BodyBytes = 200_000;
 
