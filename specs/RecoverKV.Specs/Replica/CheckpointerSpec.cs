@@ -132,15 +132,27 @@ public sealed class CheckpointerSpec : TestKit
         _writer.ExpectMsg<CheckpointWriter.Finish>();
     }
 
+    // The limit is four times the setting. The peer gains on the writers, since there are none.
     [Theory]
     [InlineData(6, 0, false)]
     [InlineData(6, 30_000, true)]
-    [InlineData(9, 0, true)]
-    public void The_journal_may_reach_twice_its_limit_for_a_peer_that_advances(int times, int stall, bool begins)
+    [InlineData(30, 0, false)]
+    [InlineData(33, 0, true)]
+    public void The_journal_may_reach_eight_times_its_limit_for_a_peer_that_gains(int times, int stall, bool begins)
     {
         var checkpointer = Create(_kit, bytes: _kit.Core.State.AppliedBytes / times);
-        for (var id = 1; id <= 2; id++, _kit.Later(stall / 2))
-            _kit.Receive(3, new FetchState(E(1), id, Uid.Zero, new(default, "k"u8.ToArray())));
+        _kit.Tick();
+        PeerTakesTheOneBefore();
+        _kit.Receive(3, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 0 });
+        for (var step = 1; step <= 120; step++)
+        {
+            _kit.Receive(1, Beat(1, _kit.Now, 300));
+            _kit.Receive(3, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 100 * step });
+            _kit.Wait(100);
+            checkpointer.Tick(_kit.Now);
+        }
+
+        _kit.Later(stall);
         checkpointer.Tick(_kit.Now);
         Assert.Equal(begins, !checkpointer.IsSettled);
     }
