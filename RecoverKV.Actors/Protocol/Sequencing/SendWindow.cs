@@ -24,9 +24,13 @@ internal sealed class SendWindow(FlowWindow flow)
         ? Times.Max(_lastTook, now - oldest.Mark.At) - fastest
         : TimeSpan.Zero;
 
-    /// <summary>The bytes per second that the link carries at most, while batches wait.</summary>
-    public long RateAt(TimeSpan now) =>
-        (long)Math.Min(flow.Rate, (Bytes + flow.MessageBytes) / QueueingAt(now).TotalSeconds);
+    /// <summary>The bytes per second that the link carries at most, while batches wait. The last delivery understates
+    /// it if that was a small batch behind a large one for another member.</summary>
+    public long RateAt(TimeSpan now)
+    {
+        var seconds = QueueingAt(now).TotalSeconds;
+        return (long)Math.Min(Math.Max(flow.Rate, _sent.Peek().Bytes / seconds), (Bytes + flow.MessageBytes) / seconds);
+    }
 
     public void Sent(TimeSpan now, Uid last, long bytes)
     {

@@ -14,6 +14,7 @@ public sealed class LinkDrillSpec
     [InlineData(14, "Sequencer, Rate = 125000, Load = 2, ValueBytes = 250000")] // One write takes 8 s.
     [InlineData(3, "Follower, Rate = 1000000, Load = 2,")]
     [InlineData(1417, "Returning, Rate = 125000, Load = 0.8, ValueBytes = 100000")] // The link has no time to spare.
+    [InlineData(6473, "Sequencer, Rate = 500000, Load = 5, ValueBytes = 1000000")] // Large values hide the link's rate.
     public void A_slow_link_costs_the_others_little(int seed, string plan)
     {
         var scenario = Scenario.Draw((ulong)seed) with { SkipsRun = true };
