@@ -381,6 +381,10 @@ tests:
         values: 1000000x3 stale _ _ 1000000x3 stale
       - series: recoverkv_space_slow_member_writes_bytes_per_second{job="recoverkv", instance="a", space="default", member="n3"}
         values: 10000000x3 stale _ _ 10000000x3 stale
+    promql_expr_test:
+      - expr: count by (member) (ALERTS{alertname="RecoverKVMemberLinkTooSlow", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{member="n3"}', value: 1 }]
     alert_rule_test:
       - alertname: RecoverKVMemberLinkTooSlow
         eval_time: 8m

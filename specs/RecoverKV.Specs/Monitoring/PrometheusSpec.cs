@@ -61,7 +61,11 @@ public sealed partial class PrometheusSpec
             await UseAsync(cluster);
             foreach (var scrape in await cluster.ScrapeAsync()) await PromtoolAsync(["check", "metrics"], scrape.Text);
             foreach (var query in DashboardQueries().Concat(MetricName().Matches(Rules).Select(name => name.Value)))
-                await prometheus.UntilAsync(query);
+            {
+                // These exist only while a member cannot catch up. slow-links.py looks for them then.
+                var isAbsent = query.StartsWith("recoverkv_space_slow_member_", StringComparison.Ordinal);
+                await prometheus.UntilAsync(isAbsent ? $"absent({query})" : query);
+            }
 
             // Every group has been evaluated by now. No alert is even pending, unless this machine is slow.
             await prometheus.UntilAsync("count(count_over_time(up[1m]) > 4) == 3");
