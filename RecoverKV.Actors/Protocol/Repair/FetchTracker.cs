@@ -86,7 +86,7 @@ internal sealed class FetchTracker(ProtocolContext context)
         return _underWay.Count < (mayRunAhead ? _options.FetchesInFlight : 1);
     }
 
-    /// <summary>The next fetch, which is under way from now on; null if all that is missing was asked for, or the
+    /// <summary>The next fetch, which is in flight from now on; null if all that is missing was asked for, or the
     /// window is full.</summary>
     /// <param name="now">The local clock.</param>
     /// <param name="held">What the log has.</param>
