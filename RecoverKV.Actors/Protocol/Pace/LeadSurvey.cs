@@ -10,11 +10,21 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
     // A survey outlasts the lost heartbeats and the view changes of a sequencer with bad links.
     private const int LingerWindows = 4;
 
+    // A member that does not reply gets one probe in so many.
+    private const int SilentRounds = 10;
+
     private readonly ProtocolOptions _options = context.Options;
     private readonly Dictionary<NodeId, DelayMeter> _meters = [];
 
     // The latest probe of each node whose reply waits for the disk.
     private readonly Dictionary<NodeId, Probe> _waiting = [];
+
+    // When each member has last replied, or was first probed.
+    private readonly Dictionary<NodeId, TimeSpan> _repliedAt = [];
+
+    // The time to reach a commit point is this replica's lag. Lost batches cause a lag of a few windows.
+    private (Uid Uid, TimeSpan Since) _awaited;
+    private bool _isFar;
     private TimeSpan _endsAt = Times.Never;
     private TimeSpan _dueAt;
     private long _number;
@@ -29,13 +39,18 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
             ? Times.Max(Times.Max(own, majority), TimeSpan.FromTicks(1))
             : TimeSpan.Zero;
 
-    /// <summary>A heartbeat asks for a survey.</summary>
-    public void Continue()
+    /// <summary>A heartbeat asks for a survey. A member that is far behind takes no part, because the probes of five
+    /// members use most of what a link of 1 Mbit/s has to spare for catching up.</summary>
+    public void Continue(Uid committed)
     {
-        if (!log.View.HasMember(context.Self)) return;
+        var lag = context.Now - _awaited.Since;
+        if (log.Entries.Held.Contiguous < _awaited.Uid) _isFar |= lag > DelayMeter.Windows * _options.Window;
+        else (_awaited, _isFar) = ((committed, context.Now), _isFar && lag > _options.Window);
+        if (_isFar || !log.View.HasMember(context.Self)) return;
         if (!IsRunning)
         {
             _meters.Clear();
+            _repliedAt.Clear();
             _dueAt = context.Now;
         }
 
@@ -55,7 +70,9 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
         foreach (var member in log.View.Members)
         {
             MeterOf(member.Node).Begin(context.Now, _number);
-            context.Send(member.Node, probe);
+            _repliedAt.TryAdd(member.Node, context.Now);
+            var isSilent = context.Now - _repliedAt[member.Node] > LingerWindows * _options.Window;
+            if (!isSilent || _number % SilentRounds == 0) context.Send(member.Node, probe);
         }
     }
 
@@ -63,7 +80,7 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
     /// node.</summary>
     public void OnProbe(NodeId from, Probe probe)
     {
-        if (!log.View.HasMember(from)) return;
+        if (_isFar || !log.View.HasMember(from)) return;
         var isWaiting = _waiting.ContainsKey(from);
         _waiting[from] = probe;
         if (isWaiting) return;
@@ -76,7 +93,9 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
     /// <summary>A member has answered this probe, and with it all earlier ones.</summary>
     public void OnReply(NodeId from, long number)
     {
-        if (number <= _number) _meters.GetValueOrDefault(from)?.Reached(context.Now, number);
+        if (number > _number || !_meters.TryGetValue(from, out var meter)) return;
+        meter.Reached(context.Now, number);
+        _repliedAt[from] = context.Now;
     }
 
     private TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;

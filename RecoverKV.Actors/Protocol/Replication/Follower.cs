@@ -89,7 +89,7 @@ internal sealed class Follower(
         if (message.Binds || !log.View.NotesLeases) notes.AssumeGrants(context.Now);
         lease.TakeEcho(message);
         integrity.Request(message);
-        if (message.WantsSurvey) survey.Continue();
+        if (message.WantsSurvey) survey.Continue(message.Committed);
         LearnCommitted(message.Committed);
         rest.OnHeartbeat(message);
         return new HeartbeatAck(

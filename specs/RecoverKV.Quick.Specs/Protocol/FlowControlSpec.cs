@@ -162,6 +162,16 @@ public sealed class FlowControlSpec
         Assert.Contains(kit.Submit(Ann, R(102)).SentTo(3), message => message is Append _);
     }
 
+    [Fact]
+    [ScriptOf(InjectedBugs.FarReplicaSurveys)]
+    public void A_survey_leaves_the_link_of_a_member_that_is_far_behind_free()
+    {
+        var scenario = RecoverKV.Simulation.Scenario.Draw(8393) with { SkipsRun = true };
+        var plan = RecoverKV.Simulation.Cluster.LinkDrill.After(scenario).Links!.ToString();
+        Assert.Contains("Returning, Rate = 125000, Load = 0.8, ValueBytes = 12500,", plan);
+        Script.Forbid("a second copy", RecoverKV.Simulation.SeedRunner.RunOne(scenario).Violation is not null);
+    }
+
     private ProtocolOptions OfNode(ProtocolOptions options) =>
         options with { MinWindowBytes = Defaults.MinWindowBytes, IsDelivering = _ => _isDelivering };
 

@@ -497,6 +497,10 @@ internal enum InjectedBugs
     [After("BatchPipeline", "IsNear(FollowerProgress follower) =>", "BUG ||")]
     FarReplicaFollows,
 
+    /// <summary>R8: a member that is far behind takes part in surveys.</summary>
+    [After("LeadSurvey", "_isFar |=", "!BUG &&")]
+    FarReplicaSurveys,
+
     /// <summary>R10: the brake holds the writes for nearly all of its cycle.</summary>
     [After("WriteBrake", "context.Now + Hold", "* (BUG ? 2.2 : 1)")]
     BrakeWithoutBound,

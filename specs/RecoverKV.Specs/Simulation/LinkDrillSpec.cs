@@ -15,6 +15,7 @@ public sealed class LinkDrillSpec
     [InlineData(3, "Follower, Rate = 1000000, Load = 2,")]
     [InlineData(1417, "Returning, Rate = 125000, Load = 0.8, ValueBytes = 100000")] // The link has no time to spare.
     [InlineData(6473, "Sequencer, Rate = 500000, Load = 5, ValueBytes = 1000000")] // Large values hide the link's rate.
+    [InlineData(15049, "Returning, Rate = 125000, Load = 0.8, ValueBytes = 100000")] // A survey takes the spare time.
     public void A_slow_link_costs_the_others_little(int seed, string plan)
     {
         var scenario = Scenario.Draw((ulong)seed) with { SkipsRun = true };
