@@ -7,8 +7,14 @@ namespace RecoverKV.Client;
 public sealed partial class RecoverKvClient
 {
     /// <summary>The cluster's key history.</summary>
-    internal HistoryReader History =>
-        new((request, cancellation) => ClientCall.Run(() => NewPages().NextAsync(request, cancellation)));
+    internal HistoryReader History
+    {
+        get
+        {
+            var replica = new FurthestReplica(() => NewPages());
+            return new((request, cancellation) => ClientCall.Run(() => replica.ReadAsync(request, cancellation)));
+        }
+    }
 
     /// <summary>
     /// Lists the revisions that changed a key or a range, newest first, with their times and users. Deleted keys are

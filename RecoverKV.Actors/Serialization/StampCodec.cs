@@ -19,7 +19,7 @@ internal static class StampCodec
             m.Time.Add((int)(time - previous.Stamp.Time));
             m.Kind.Add((int)author << 4 | (int)cause);
             m.User.Add(user is null ? 0 : users[user]);
-            m.Deleted.Add(run.Deleted);
+            m.Deleted.Add(0);
             previous = run;
         }
 
@@ -38,11 +38,10 @@ internal static class StampCodec
         for (var i = 0; i < count; i++)
         {
             (first, time) = (first + m.First[i], time + (uint)m.Time[i]);
-            if (m.First[i] <= 0 || first <= 0 || (uint)m.User[i] > m.Names.Count || m.Deleted[i] is < 0 or > 1L << 48)
-                throw Malformed();
+            if (m.First[i] <= 0 || first <= 0 || (uint)m.User[i] > m.Names.Count) throw Malformed();
             var (author, cause) = (Known((StampAuthor)(m.Kind[i] >> 4)), Known((StampCause)(m.Kind[i] & 15)));
             var user = m.User[i] == 0 ? null : m.Names[m.User[i] - 1];
-            runs[i] = new StampRun(first, new RevisionStamp(time, author, user, cause), m.Deleted[i]);
+            runs[i] = new StampRun(first, new RevisionStamp(time, author, user, cause));
         }
 
         return runs;

@@ -16,7 +16,6 @@ public sealed partial class KeyValueState
     private const int SweptChanges = 16, MinChangeBytes = 16;
 
     private PausedCommand? _paused;
-    private long _bytesBefore;
 
     /// <summary>A command that is partly applied, and what readers see until it is complete.</summary>
     private sealed record PausedCommand(CommandRun Run, long Point, int Count, ulong Digest);
@@ -26,9 +25,6 @@ public sealed partial class KeyValueState
 
     /// <summary>The number of the last change of the requests up to <see cref="Applied"/>.</summary>
     internal long LastAppliedChange => _paused?.Point ?? _keys.History.Last;
-
-    /// <summary>The bytes that the paused request has deleted so far.</summary>
-    internal long PartlyDeleted => IsPaused ? _bytesBefore - Bytes : 0;
 
     private long AppliedPoint => _paused is null ? KeySpace.Newest : _paused.Point;
 
@@ -77,7 +73,6 @@ public sealed partial class KeyValueState
         if (!isOwn && rules.Check(request) is { } denial)
             return Complete(uid, request, point, WriteStatus.Invalid, [], null, denial);
         _leases.Writer = rules.Rights;
-        _bytesBefore = Bytes;
         if (request.Command is { } command)
         {
             var run = new CommandRun(this, uid, command, maxBytes);
@@ -101,7 +96,7 @@ public sealed partial class KeyValueState
         TransactionOutcome? outcome, Denial? denial)
     {
         // All changes of a request are one revision.
-        if (_keys.History.Last > point) History.Stamps.Add(++Revision, request, _bytesBefore - Bytes);
+        if (_keys.History.Last > point) History.Stamps.Add(++Revision, request);
         if (LacksHistory) CompactAll();
         var answer = new WriteAnswer(
             request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)

@@ -75,13 +75,10 @@ public sealed partial class KeyValueState
     /// <summary>R13: the changes since <see cref="Compacted"/>.</summary>
     internal History History => _keys.History;
 
-    /// <summary>R13: which deletes would stay revertible, as of this replica's last tick. Not replicated.</summary>
-    internal DeleteRoom DeleteRoom { get; set; }
-
     /// <summary>R13: the stamp of a revision that can be read.</summary>
     internal RevisionStamp StampOf(long revision) => History.Stamps[revision];
 
-    /// <inheritdoc cref="RevisionStamps.RevisionAt"/>
+    /// <inheritdoc cref="RevisionStamps.RevisionAt(long, long, long)"/>
     internal (long Low, long High) RevisionAt(long unixSeconds) =>
         History.Stamps.RevisionAt(unixSeconds, Compacted, Revision);
 

@@ -20,6 +20,10 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
     private int _failures;
     private int _timeouts;
 
+    /// <summary>Whether an attempt lasts as long as the node is heard, because the node may have to read its
+    /// disk.</summary>
+    internal bool IsPatient { get; init; }
+
     /// <summary>Makes one attempt. Returns the response, or null if the caller should try again.</summary>
     internal async Task<T?> AskAsync<T>(
         NodeRoute node, Func<long, IClientMessage> request, long deadline, CancellationToken cancellation)
@@ -32,6 +36,7 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
         {
             var now = clock();
             if (node.ViewChangedAfter(askedAt)) return null;
+            if (IsPatient) end = Math.Min(deadline, Math.Max(end, node.LastHeard + timeout));
             if (now >= end)
             {
                 if (node.LastHeard <= askedAt) node.Suspect();

@@ -13,6 +13,11 @@ internal sealed class HistoryReader(Func<ScanRequest, CancellationToken, Task<Sc
     internal async Task<HistoryResult> WindowAsync(KeyRange range, CancellationToken cancellation) =>
         (await AskAsync(range, new(HistoryQuestion.Window), cancellation).ConfigureAwait(false)).Window;
 
+    /// <summary>The current revision.</summary>
+    internal async Task<long> PresentAsync(KeyRange range, CancellationToken cancellation) =>
+        (await AskAsync(range, new(HistoryQuestion.Window, After: long.MaxValue), cancellation).ConfigureAwait(false))
+        .Window.Revision;
+
     /// <inheritdoc cref="RecoverKvClient.GetHistoryAsync"/>
     internal async Task<HistoryResult> ListAsync(HistoryOptions options, CancellationToken cancellation)
     {
@@ -117,7 +122,8 @@ internal sealed class HistoryReader(Func<ScanRequest, CancellationToken, Task<Sc
             : throw new NotDoneException("Reading the history failed: a node sent a key outside the range.");
     }
 
-    private async Task<(HistoryPage Page, HistoryResult Window)> AskAsync(
+    /// <summary>One page. If the history does not reach back to the query's start, all replicas are asked.</summary>
+    internal async Task<(HistoryPage Page, HistoryResult Window)> AskAsync(
         KeyRange range, HistoryQuery query, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -125,7 +131,10 @@ internal sealed class HistoryReader(Func<ScanRequest, CancellationToken, Task<Sc
         var request = new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: range) { History = query };
         var reply = await read(request, cancellation).ConfigureAwait(false);
         var page = reply.History!;
-        var window = new HistoryResult([], More: false, reply.Revision, page.OldestRevision, page.OldestTime);
-        return (page, window with { DeleteRoom = page.DeleteRoom });
+        return (page, new HistoryResult([], More: false, reply.Revision, page.OldestRevision, page.OldestTime)
+        {
+            CompactedRevision = Math.Max(page.Compacted, page.OldestRevision),
+            Room = page.Room,
+        });
     }
 }

@@ -18,6 +18,23 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     private NodeRoute? _node;
     private Key? _last;
 
+    /// <summary>The node that has sent the last page.</summary>
+    internal string? Node => _node?.Node;
+
+    /// <summary>Asks this node first for the next page, if it responds to reads.</summary>
+    internal void Prefer(string? name) =>
+        _node = Array.Find(map.Table!.Called, node => node.Node == name && node.AnswersReads(clock())) ?? _node;
+
+    /// <summary>Asks each of the other nodes once. The page is null if a node has not responded.</summary>
+    internal Task<(string Node, ScanReply? Page)[]> AskOthersAsync(ScanRequest request, CancellationToken cancellation)
+    {
+        var (end, store) = (clock() + (long)deadline.TotalMilliseconds, map.Table!.View.Cluster);
+        return Task.WhenAll(map.Table.Called.Where(node => node != _node && node.IsThere).Select(async node => (
+            node.Node,
+            await new Attempts(map, requests, clock, 2 * FirstTimeout).AskAsync<ScanReply>(
+                node, id => request with { Id = id, Cluster = store }, end, cancellation).ConfigureAwait(false))));
+    }
+
     /// <summary>The page that comes next.</summary>
     /// <param name="request">What is asked; its id and store are set here.</param>
     /// <param name="cancellation">Ends the wait.</param>
@@ -26,7 +43,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
         var end = clock() + (long)deadline.TotalMilliseconds;
         var unknown = 0;
         var what = request.History is null ? "scan" : "history request";
-        var attempts = new Attempts(map, requests, clock, FirstTimeout);
+        var attempts = new Attempts(map, requests, clock, FirstTimeout) { IsPatient = request.History is not null };
         while (true)
         {
             if (map.Replaced is { } why) throw new NotDoneException($"The {what} failed: {why}");

@@ -41,7 +41,7 @@ internal sealed class RevertPlanner(
     }
 
     private async Task ReadPresentAsync() =>
-        _present = (await client.History.WindowAsync(range, cancellation).ConfigureAwait(false)).Revision;
+        _present = await client.History.PresentAsync(range, cancellation).ConfigureAwait(false);
 
     private async Task ReadAsync(RevertSpool spool)
     {

@@ -119,7 +119,7 @@ internal sealed class RevertRun(
     private async Task<long> DropChangedAsync(List<RevertStep> batch, bool isRetry, CancellationToken cancellation)
     {
         var (range, dropped) = (RangeOf(batch), new HashSet<Key>());
-        var seen = (await client.History.WindowAsync(range, cancellation).ConfigureAwait(false)).Revision;
+        var seen = await client.History.PresentAsync(range, cancellation).ConfigureAwait(false);
         await foreach (var (step, change) in ChangedAsync(batch, planned, seen, cancellation).ConfigureAwait(false))
             Drop(RevertCase.Of(step, change!.After, hasChanged: true));
         if (isRetry && dropped.Count == 0)

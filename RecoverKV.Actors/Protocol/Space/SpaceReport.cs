@@ -51,11 +51,9 @@ internal readonly record struct SpaceReport(
 
     private long MaxMemory => Allowed ?? MemoryQuota;
 
-    /// <summary>By how much the key history may grow before writes would wait for its memory, or the disk would be
-    /// nearly full; negative beyond that.</summary>
-    public long HistoryRoom => (long)Int128.Min(
-        (Int128)MaxMemory + HistoryBesideQuota - Usage.Memory - Usage.History,
-        MaxCheckpoint / 8 * 7 - Usage.Checkpoint);
+    /// <summary>By how much the data may grow. A checkpoint frees disk space as the data comes, so the disk counts only
+    /// once it is full.</summary>
+    public long FreeBytes => DiskFull is not null && !MayFreeDisk ? 0 : Math.Max(0, MaxMemory - Usage.Memory);
 
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>

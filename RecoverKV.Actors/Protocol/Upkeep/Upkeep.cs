@@ -81,7 +81,6 @@ internal sealed class Upkeep(
     {
         machine.Leases.Observe(context.Now);
         machine.Compaction.Sweep();
-        machine.Compaction.SetRoom(quota.Report.HistoryRoom, IsDiskFull);
         if (leadership.Status is not null && !service.IsLeaving) ProposeCleanUp();
         if (leadership.IsLeading && _clockEntry?.Uid <= log.Committed)
         {

@@ -87,8 +87,13 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
     }
 
     /// <summary>A scan of a range that can hold no key shows only the revision, as the status does.</summary>
-    public Denial? Check(ScanRequest scan) =>
-        scan.Range.IsEmpty && scan.History is null ? null : CheckReading(scan.Range);
+    public Denial? Check(ScanRequest scan) => scan.History switch
+    {
+        null when scan.Range.IsEmpty => null,
+        { AsWriter: true } query when state.IsEnabled => Check(Operation.Delete(scan.Range))
+            ?? (query.Question == HistoryQuestion.Window ? null : CheckReading(scan.Range)),
+        _ => CheckReading(scan.Range),
+    };
 
     /// <summary>Checks a scan or a watch. Every key that the range can hold counts, existing or not.</summary>
     public Denial? CheckReading(KeyRange range) =>

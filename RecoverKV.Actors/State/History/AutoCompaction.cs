@@ -1,4 +1,3 @@
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -38,7 +37,6 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     private (long Revision, TimeSpan Since, TimeSpan RetryAt) _largeRevision;
     private (TimeSpan NextAt, long Revision) _halved = (TimeSpan.MinValue, 0);
     private TimeSpan _noGraceUntil;
-    private bool _hasRoom;
 
     // The state at the last tick without a paused request, and the revision before the latest jump in size.
     private (long Revision, long Bytes) _previous;
@@ -47,9 +45,6 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     /// <summary>Whether the state comes from a version without key history, and the log has yet to say where that
     /// begins.</summary>
     public bool LacksHistory => state.LacksHistory;
-
-    // A smaller delete survives a cut by itself.
-    private long LargeDeleteBytes => maxBytes / 3;
 
     /// <summary>This node begins to lead. Only the stamps say how old the revisions are.</summary>
     public void Begin(TimeSpan now, uint? unixSeconds)
@@ -62,17 +57,6 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
             var age = (keepFor - TrustStampsAfter) / MarksPerPeriod * i;
             _marks.Enqueue((now - age, state.RevisionAt(time - (long)Math.Ceiling(age.TotalSeconds) - 1).Low));
         }
-    }
-
-    /// <summary>On any replica: the key history may grow by so many bytes, or must shrink if they are
-    /// negative.</summary>
-    public void SetRoom(long bytes, bool isDiskFull)
-    {
-        const long unit = 64 * 1024;
-        _hasRoom = bytes >= 0 && maxBytes > 0 && !isDiskFull;
-        state.DeleteRoom = new DeleteRoom(
-            isDiskFull ? 0 : LargeDeleteBytes, _hasRoom ? bytes / unit * unit : 0,
-            keepFor == TimeSpan.MaxValue ? 0 : (long)Math.Ceiling(keepFor.TotalSeconds));
     }
 
     /// <summary>A write waits for the space of the history, so a large revision is not kept for its readers.</summary>
@@ -128,8 +112,8 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
         return true;
     }
 
-    // One revision can exceed the size limit by itself. Even without room for it, the revision before it then stays
-    // readable for a moment, unless later writes fill the limit once more.
+    // One revision can exceed the size limit by itself. The revision before it then stays readable for a moment, for
+    // watchers, unless later writes fill the limit once more.
     private long SparedRevision(TimeSpan now)
     {
         var bytes = state.History.KeptBytes;
@@ -147,8 +131,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     private long FirstRevisionToKeep(TimeSpan now, bool isDiskFull)
     {
         var (history, spared) = (state.History, SparedRevision(now));
-        var isDelete = state.IsPaused || (history.Stamps.Deletes is [.., var last] && last.First == state.Revision);
-        var first = Math.Max(state.Compacted, isDelete ? Math.Min(_halved.Revision, spared) : _halved.Revision);
+        var first = Math.Max(state.Compacted, _halved.Revision);
         while (_marks.TryPeek(out var mark) && now - mark.At >= keepFor)
         {
             first = Math.Max(first, mark.Revision);
@@ -156,30 +139,13 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
             _marks.Dequeue();
         }
 
-        first = isDiskFull ? state.Revision : Math.Max(first, Math.Min(FirstWithinSize(now), spared));
+        first = isDiskFull ? state.Revision : Math.Max(first, Math.Min(FirstWithinSize(), spared));
         return history.KeptBytes == 0 ? state.Compacted : Math.Min(first, state.Revision);
     }
 
-    // While there is room, each large delete raises the limit by twice its size: for itself, and for the writes of its
-    // revert. If the history exceeds even that, the oldest of them go first.
-    private long FirstWithinSize(TimeSpan now)
+    private long FirstWithinSize()
     {
-        var history = state.History;
-        var (bytes, limit) = (history.KeptBytes, maxBytes - Math.Min(history.Stamps.Bytes, maxBytes / 2));
-        if (bytes <= limit) return 0;
-        var deletes = _hasRoom && now >= _noGraceUntil
-            ? history.Stamps.Deletes.Append(new StampRun(state.Revision + 1, default, state.PartlyDeleted))
-                .Where(delete => delete.Deleted > LargeDeleteBytes)
-            : [];
-        var (extra, target) = (deletes.Sum(delete => 2 * delete.Deleted), limit / 100 * CutToPercent);
-        if (bytes - extra <= limit) return 0;
-        foreach (var delete in deletes)
-        {
-            var first = history.RevisionWithin(target + extra);
-            if (first <= delete.First) return Math.Min(first, delete.First - 1);
-            extra -= 2 * delete.Deleted;
-        }
-
-        return history.RevisionWithin(target);
+        var limit = maxBytes - Math.Min(state.History.Stamps.Bytes, maxBytes / 2);
+        return state.History.KeptBytes <= limit ? 0 : state.History.RevisionWithin(limit / 100 * CutToPercent);
     }
 }

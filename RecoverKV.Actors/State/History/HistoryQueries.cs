@@ -44,7 +44,7 @@ internal sealed class HistoryQueries
             HistoryQuestion.Changes => new HistoryQueries(state, range, query, maxBytes).Changes(query.KeysOnly),
             HistoryQuestion.RevisionAt when state.RevisionAt(query.Time) is var (earliest, latest) =>
                 new HistoryPage { Earliest = earliest, Latest = latest },
-            _ => new HistoryPage { DeleteRoom = state.DeleteRoom },
+            _ => new HistoryPage(),
         };
         var oldest = Math.Max(state.Compacted, 1);
         return page with { OldestRevision = oldest, OldestTime = HistoryCodec.TimeOf(state.StampOf(oldest).Time) };

@@ -16,10 +16,9 @@ internal readonly record struct RevisionStamp(uint Time, StampAuthor Author, str
 /// <summary>Consecutive revisions with one stamp, up to the next run.</summary>
 /// <param name="First">The first of them.</param>
 /// <param name="Stamp">Their stamp.</param>
-/// <param name="Deleted">The bytes that the first one removed from the data, if those are many; otherwise 0.</param>
-internal readonly record struct StampRun(long First, RevisionStamp Stamp, long Deleted = 0)
+internal readonly record struct StampRun(long First, RevisionStamp Stamp)
 {
-    /// <summary>Its size in memory, and at most in a message, without the user's name.</summary>
+    /// <summary>At least its size in memory and in a message, without the user's name.</summary>
     public const int Bytes = 32;
 
     /// <summary>The index of the run that has a revision; -1 if all begin later.</summary>

@@ -7,9 +7,9 @@ namespace RecoverKV.Actors.State;
 /// the digest, because a replica lacks those of a state that an older release wrote. Not thread-safe.</summary>
 internal sealed class RevisionStamps
 {
-    private const int MinDeleted = 64 * 1024, MaxNames = 4096;
+    private const int MaxNames = 4096;
 
-    private readonly List<StampRun> _runs = [], _deletes = [];
+    private readonly List<StampRun> _runs = [];
 
     // Lets the runs of one user share a string.
     private readonly HashSet<string> _names = [];
@@ -20,16 +20,13 @@ internal sealed class RevisionStamps
     /// <summary>The same with the unused part of the list.</summary>
     public long HeldBytes => (long)_runs.Capacity * StampRun.Bytes;
 
-    /// <summary>The runs with <see cref="StampRun.Deleted"/> that can still be reverted, oldest first.</summary>
-    public IReadOnlyList<StampRun> Deletes => _deletes;
-
     public ReadOnlySpan<StampRun> Runs => CollectionsMarshal.AsSpan(_runs);
 
     public RevisionStamp this[long revision] =>
         StampRun.IndexOf(Runs, revision) is >= 0 and var index ? _runs[index].Stamp : default;
 
-    /// <summary>Stamps the next revision, by which the data has shrunk by so many bytes.</summary>
-    public void Add(long revision, WriteRequest request, long deleted)
+    /// <summary>Stamps the next revision.</summary>
+    public void Add(long revision, WriteRequest request)
     {
         var author = request switch
         {
@@ -44,7 +41,7 @@ internal sealed class RevisionStamps
             _ => StampCause.Write,
         };
         var user = author == StampAuthor.User ? request.Principal!.Name : null;
-        Add(new StampRun(revision, new(request.Time, author, user, cause), deleted < MinDeleted ? 0 : deleted));
+        Add(new StampRun(revision, new(request.Time, author, user, cause)));
     }
 
     /// <summary>R10: adds the stamps of a checkpoint's row, which has the changes of these revisions.</summary>
@@ -61,35 +58,33 @@ internal sealed class RevisionStamps
     {
         _runs.RemoveRange(0, Math.Max(0, StampRun.IndexOf(Runs, revision)));
         if (_runs.Count < _runs.Capacity / 4) _runs.TrimExcess();
-        _deletes.RemoveAll(delete => delete.First <= revision);
     }
 
     /// <summary>The bounds of the revision at the end of a second. They differ where times are unknown, or a clock has
     /// stepped back. The lower one is 0 if that revision may be compacted.</summary>
     /// <remarks>With the times 10, 30, 20 and 40 for the revisions 2 to 5, second 15 gives (2, 2), and second 25 gives
     /// (2, 4).</remarks>
-    public (long Low, long High) RevisionAt(long time, long compacted, long current)
+    public (long Low, long High) RevisionAt(long time, long compacted, long current) =>
+        RevisionAt(_runs, time, compacted, current);
+
+    /// <summary>The same for any runs in ascending order.</summary>
+    public static (long Low, long High) RevisionAt(IEnumerable<StampRun> runs, long time, long compacted, long current)
     {
         // Revision 1 is the empty state, which is older than any time.
-        var (low, high, hasPassed) = (compacted <= 1 ? 1L : 0, current, false);
-        for (var i = 0; i < _runs.Count; i++)
+        var (low, high, hasPassed, isOpen) = (compacted <= 1 ? 1L : 0, current, false, false);
+        foreach (var run in runs)
         {
-            var run = _runs[i];
+            if (isOpen) (low, isOpen) = (run.First - 1, false);
             if (run.Stamp.Time > time) (high, hasPassed) = (Math.Min(high, run.First - 1), true);
-            else if (run.Stamp.Time != 0)
-            {
-                high = current;
-                if (!hasPassed) low = i + 1 < _runs.Count ? _runs[i + 1].First - 1 : current;
-            }
+            else if (run.Stamp.Time != 0) (high, isOpen) = (current, !hasPassed);
         }
 
-        return (low, high);
+        return (isOpen ? current : low, high);
     }
 
     private void Add(StampRun run)
     {
-        if (_runs is [.., var last] && (run.First <= last.First || (run.Deleted == 0 && run.Stamp == last.Stamp)))
-            return;
+        if (_runs is [.., var last] && (run.First <= last.First || run.Stamp == last.Stamp)) return;
         if (run.Stamp.User is { } name)
         {
             if (_names.Count == MaxNames) _names.Clear();
@@ -98,6 +93,5 @@ internal sealed class RevisionStamps
         }
 
         _runs.Add(run);
-        if (run.Deleted > 0) _deletes.Add(run);
     }
 }

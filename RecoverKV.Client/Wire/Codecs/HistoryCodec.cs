@@ -25,6 +25,7 @@ internal static class HistoryCodec
         writer.Int(4, query.Limit);
         writer.Bool(5, query.KeysOnly);
         writer.Int(6, query.Time);
+        writer.Bool(7, query.AsWriter);
         writer.End(mark);
     }
 
@@ -33,7 +34,10 @@ internal static class HistoryCodec
         var m = new WireMessage(encoded);
         return new HistoryQuery(
             m.Enum<HistoryQuestion>(1), After: m.Int(2), UpTo: m.Int(3), Limit: m.Int32(4), KeysOnly: m.Bool(5),
-            Time: m.Int(6));
+            Time: m.Int(6))
+        {
+            AsWriter = m.Bool(7),
+        };
     }
 
     internal static void Write(WireWriter writer, int field, HistoryPage page)
@@ -49,10 +53,13 @@ internal static class HistoryCodec
         writer.Int(8, page.Earliest);
         writer.Int(9, page.Latest);
         var room = writer.Begin(10);
-        writer.Int(1, page.DeleteRoom.SmallBytes);
-        writer.Int(2, page.DeleteRoom.FreeBytes);
-        writer.Int(3, page.DeleteRoom.KeepSeconds);
+        writer.Int(1, page.Room.Bytes);
+        writer.Int(3, page.Room.KeepSeconds);
+        writer.Bool(4, page.Room.IsOutgrown);
+        writer.Bool(5, page.Room.FreeBytes is not null);
+        writer.Int(6, page.Room.FreeBytes ?? 0);
         writer.End(room);
+        writer.Int(11, page.Compacted);
         writer.End(mark);
     }
 
@@ -71,7 +78,12 @@ internal static class HistoryCodec
             LastKey = new Key(m.Bytes(7)),
             Earliest = m.Int(8),
             Latest = m.Int(9),
-            DeleteRoom = new(SmallBytes: room.Int(1), FreeBytes: room.Int(2), KeepSeconds: room.Int(3)),
+            Room = new(Bytes: room.Int(1), KeepSeconds: room.Int(3))
+            {
+                IsOutgrown = room.Bool(4),
+                FreeBytes = room.Bool(5) ? room.Int(6) : null,
+            },
+            Compacted = m.Int(11),
         };
     }
 

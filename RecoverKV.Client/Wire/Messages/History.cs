@@ -3,7 +3,7 @@ namespace RecoverKV.Client.Contracts;
 /// <summary>What a <see cref="HistoryQuery"/> asks for, besides how far back the key history reaches.</summary>
 internal enum HistoryQuestion
 {
-    /// <summary>How large a delete it can keep.</summary>
+    /// <summary>Nothing else.</summary>
     Window = 0,
 
     /// <summary>The newest revisions that changed the range.</summary>
@@ -24,7 +24,12 @@ internal enum HistoryQuestion
 /// <param name="KeysOnly">Whether changes come without values.</param>
 /// <param name="Time">The time in Unix seconds, for <see cref="HistoryQuestion.RevisionAt"/>.</param>
 internal sealed record HistoryQuery(
-    HistoryQuestion Question, long After = 0, long UpTo = 0, int Limit = 0, bool KeysOnly = false, long Time = 0);
+    HistoryQuestion Question, long After = 0, long UpTo = 0, int Limit = 0, bool KeysOnly = false, long Time = 0)
+{
+    /// <summary>Whether the user also needs the permission to write the whole range. For
+    /// <see cref="HistoryQuestion.Window"/>, that is then the only one needed. A node of 0.6.0 ignores it.</summary>
+    public bool AsWriter { get; init; }
+}
 
 /// <summary>The response to a <see cref="HistoryQuery"/>, for the first keys of its range.</summary>
 internal sealed record HistoryPage
@@ -57,6 +62,10 @@ internal sealed record HistoryPage
     /// <summary>The highest revision that can have been current at the time.</summary>
     public long Latest { get; init; }
 
-    /// <summary>How large a delete the key history can keep.</summary>
-    public DeleteRoom DeleteRoom { get; init; }
+    /// <summary>A node of 0.6.0 sends it only for <see cref="HistoryQuestion.Window"/>.</summary>
+    public UndoRoom Room { get; init; }
+
+    /// <inheritdoc cref="HistoryResult.CompactedRevision"/>
+    /// <remarks>It is 0 if it equals <see cref="OldestRevision"/>.</remarks>
+    public long Compacted { get; init; }
 }

@@ -11,10 +11,10 @@ internal static class DeleteUndo
         ChangeSummary summary, ParseResult parsed, RecoverKvClient client, KeyRange range,
         CancellationToken cancellation)
     {
-        DeleteRoom room;
+        UndoRoom room;
         try
         {
-            room = (await client.History.WindowAsync(range, cancellation)).DeleteRoom;
+            room = (await client.History.WindowAsync(range, cancellation)).Room;
         }
         catch (NotDoneException e) when (e.IsUnsupported)
         {
@@ -35,7 +35,7 @@ internal static class DeleteUndo
         var lost = $"`revert` would not bring back {HistoryText.Keys(leased)} with a lease or TTL";
         if (leased > 0 && leased >= keys) return Impossible(lost);
         if (leased > 0) summary = summary with { Warnings = [lost] };
-        if (!room.Keeps(keys, keyBytes, valueBytes))
+        if (keyBytes + valueBytes + keys * UndoRoom.KeyOverhead >= room.Bytes)
             return Impossible("the key history has no space for this delete, so `revert` would need an archive");
         DateTimeOffset? until = room.KeepSeconds is > 0 and < int.MaxValue
             ? DateTimeOffset.UtcNow.AddSeconds(room.KeepSeconds)

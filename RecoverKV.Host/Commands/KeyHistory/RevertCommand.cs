@@ -68,7 +68,7 @@ internal sealed class RevertCommand
         var cluster = (await client.ReadViewAsync(ReadConsistency.Stale, cancellation)).Cluster;
         using var progress = new StepProgress(Terminal);
         if (_keys.Url(parsed) is null) return await RevertAsync(cluster, null);
-        var present = (await client.History.WindowAsync(range, cancellation)).Revision;
+        var present = await client.History.PresentAsync(range, cancellation);
         return await _keys.UseArchiveAsync(parsed, cluster, (archive, inventory) => RevertAsync(
             archive.Cluster,
             new(archive, inventory, progress.Show, progress.Warn)

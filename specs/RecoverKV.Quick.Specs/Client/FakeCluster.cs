@@ -108,10 +108,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     internal void EndLease(long id) =>
         Write(WriteRequestCodec.Create(KeyValueState.OfSequencer, 1, 0, [], command: new RevokeLease(id)));
 
-    internal void SetDeleteRoom(DeleteRoom room)
-    {
-        lock (_gate) _state.DeleteRoom = room;
-    }
+    internal UndoRoom Room { get; set; } = new(1 << 20, 300);
 
     internal ReadAnswer Read(Read read)
     {
@@ -120,7 +117,9 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     internal ScanReply Scan(ScanRequest request)
     {
-        lock (_gate) return _state.Answer(request, long.MaxValue);
+        ScanReply reply;
+        lock (_gate) reply = _state.Answer(request, long.MaxValue);
+        return reply.History is { } page ? reply with { History = page with { Room = Room } } : reply;
     }
 
     internal LeaseReply Show(LeaseRequest request)

@@ -96,7 +96,7 @@ public sealed class HistoryCommandsSpec
     {
         await using var cluster = await AfterMistakeAsync();
         await CommandRun.OfAsync(cluster, "put a/t 1 --ttl 1h");
-        cluster.SetDeleteRoom(new DeleteRoom(bytes, 0, 300));
+        cluster.Room = new UndoRoom(bytes, 300);
 
         var run = await CommandRun.OfAsync(cluster, $"delete {prefix} --prefix --dry-run");
 

@@ -13,8 +13,6 @@ public sealed class HistoryRetentionSpec : CheckpointFileFixture
     private KeyValueState _state;
     private AutoCompaction _compaction;
     private uint _seconds = 1000;
-    private long _room = 1 << 20;
-    private bool _isDiskFull;
 
     public HistoryRetentionSpec() => _compaction = Lead(_state = State);
 
@@ -36,58 +34,16 @@ public sealed class HistoryRetentionSpec : CheckpointFileFixture
     }
 
     [Fact]
-    public void Large_deletes_outlast_a_restart_and_their_reverts()
-    {
-        PutKeys("b/", 4000);
-        var first = DeleteMany();
-        Delete("b/");
-        Save();
-        _compaction = Lead(_state = Load().State);
-        Pass(Day);
-        PutKeys("a/", 4000);
-        PutKeys("b/", 4000);
-        Pass(Day);
-
-        Assert.InRange(_state.Compacted, 0, first - 1);
-    }
-
-    [Theory]
-    [InlineData("time")]
-    [InlineData("writes")]
-    [InlineData("waiting write")]
-    [InlineData("memory")]
-    [InlineData("memory of a node")]
-    [InlineData("disk")]
-    public void A_large_delete_is_kept_until_its_space_is_needed(string need)
-    {
-        var revision = DeleteMany();
-        Pass(3600);
-        Assert.InRange(_state.Compacted, 0, revision - 1);
-
-        if (need == "writes") for (var i = 0; i < 4; i++) PutKeys("c/", 4000);
-        if (need == "waiting write") _compaction.EndGrace(Now);
-        if (need == "memory of a node") _compaction.Halve(Now);
-        (_room, _isDiskFull) = (need == "memory" ? -1 : _room, need == "disk");
-        Pass(need == "time" ? 8 * Day : 0);
-
-        Assert.InRange(_state.Compacted, revision, long.MaxValue);
-    }
-
-    [Fact]
-    public void The_estimate_of_a_delete_covers_its_real_growth()
+    public void A_large_delete_leaves_memory_once_its_watchers_have_had_time()
     {
         PutKeys("a/", 4000);
         var before = _state.Bytes + _state.Keys.HistoryBytes;
         Delete("a/");
-        var growth = _state.Bytes + _state.Keys.HistoryBytes - before;
+        Assert.InRange(_state.Bytes + _state.Keys.HistoryBytes - before, 0, 4000 * 16);
 
-        Assert.False(new DeleteRoom(0, growth - 1, 0).Keeps(4000, 4000 * 6, 4000 * 100));
-        Assert.InRange(growth, 0, 4000 * 16);
-        Assert.True(new DeleteRoom(0, 4000 * (6 + 40), 0).Keeps(4000, 4000 * 6, 4000 * 100));
-        _compaction.SetRoom(-1, isDiskFull: false);
-        Assert.Equal((true, false), (_state.DeleteRoom.Keeps(1, 6, 100), _state.DeleteRoom.Keeps(1, 6, Limit)));
-        _compaction.SetRoom(_room, isDiskFull: true);
-        Assert.False(_state.DeleteRoom.Keeps(1, 6, 100));
+        Pass(600);
+
+        Assert.Equal(_state.Revision, _state.Compacted);
     }
 
     [Fact]
@@ -117,18 +73,10 @@ public sealed class HistoryRetentionSpec : CheckpointFileFixture
         for (var end = _seconds + seconds; ; _seconds += 600)
         {
             List<WriteRequest> proposals = [];
-            _compaction.SetRoom(_room, _isDiskFull);
-            _compaction.Propose(Now, isCaughtUp: true, _isDiskFull, proposals);
+            _compaction.Propose(Now, isCaughtUp: true, isDiskFull: false, proposals);
             proposals.ForEach(Apply);
             if (_seconds >= end) return;
         }
-    }
-
-    private long DeleteMany()
-    {
-        PutKeys("a/", 4000);
-        Delete("a/");
-        return _state.Revision;
     }
 
     private void PutKeys(string prefix, int count)

@@ -22,10 +22,10 @@ internal static class HistoryGen
 
     internal static Gen<HistoryQuery> Query { get; } = Gen.Select(
         Gen.Enum<HistoryQuestion>(), Number.Array[3], Gen.Int, Gen.Bool,
-        (q, n, l, k) => new HistoryQuery(q, n[0], n[1], l, k, n[2]));
+        (q, n, l, k) => new HistoryQuery(q, n[0], n[1], l, k, n[2]) { AsWriter = !k });
 
     internal static Gen<HistoryPage> Page { get; } = Gen.Select(
-        Number.Array[7], Time, Entry.List[0, 3], Change.List[0, 3], Gen.Bool, CommandGen.AnyKey,
+        Number.Array[8], Time, Entry.List[0, 3], Change.List[0, 3], Gen.Bool, CommandGen.AnyKey,
         (n, t, e, c, m, k) => new HistoryPage
         {
             OldestRevision = n[0],
@@ -37,6 +37,7 @@ internal static class HistoryGen
             LastKey = k,
             Earliest = n[2],
             Latest = n[3],
-            DeleteRoom = new(n[4], n[5], n[6]),
+            Room = new(n[4], n[5]) { IsOutgrown = m, FreeBytes = t is null ? null : n[6] },
+            Compacted = n[7],
         });
 }
