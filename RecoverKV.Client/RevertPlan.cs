@@ -12,7 +12,7 @@ namespace RecoverKV.Client;
 public sealed class RevertPlan(IEnumerable<RevertStep> steps, Func<CancellationToken, Task<RevertResult>> commit)
     : IDisposable
 {
-    /// <summary>The revision that is taken back or returned to.</summary>
+    /// <summary>The revision that is returned to, or the first that is taken back.</summary>
     public long Revision { get; init; }
 
     /// <summary>The revision at which the plan read the present keys.</summary>
@@ -26,6 +26,9 @@ public sealed class RevertPlan(IEnumerable<RevertStep> steps, Func<CancellationT
 
     /// <summary>Every key that differs from the target, in ascending order.</summary>
     public IEnumerable<RevertStep> Steps => steps;
+
+    /// <summary>The size of the steps that write.</summary>
+    internal ChangeSize Size { get; init; }
 
     /// <summary>Null in a fake.</summary>
     internal RevertRun? Run { get; init; }

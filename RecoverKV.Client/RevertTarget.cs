@@ -2,13 +2,13 @@ using RecoverKV.Client.Reverts;
 
 namespace RecoverKV.Client;
 
-/// <summary>What a revert takes back: one revision, or everything after a revision or a time.</summary>
+/// <summary>What a revert takes back: some revisions, or everything after a revision or a time.</summary>
 public sealed record RevertTarget
 {
     private RevertTarget(long revision, bool isUndo)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(revision, 1);
-        (Revision, IsUndo) = (revision, isUndo);
+        (Revision, Last, IsUndo) = (revision, revision, isUndo);
     }
 
     private RevertTarget(DateTimeOffset time) => Time = time;
@@ -18,6 +18,9 @@ public sealed record RevertTarget
     public long UnchangedSince { get; init; }
 
     internal long Revision { get; }
+
+    /// <summary>The last revision that an undo takes back; <see cref="Revision"/> is the first.</summary>
+    internal long Last { get; private init; }
 
     internal DateTimeOffset? Time { get; }
 
@@ -35,9 +38,18 @@ public sealed record RevertTarget
     /// <summary>Takes back the changes of one revision. Keys that have changed since are left alone.</summary>
     public static RevertTarget Undo(long revision) => new(revision, isUndo: true);
 
+    /// <summary>Takes back the changes of consecutive revisions, whoever wrote them. Keys that have changed since the
+    /// last of them are left alone.</summary>
+    public static RevertTarget Undo(long first, long last)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(last, first);
+        return Undo(first) with { Last = last };
+    }
+
     /// <summary>Returns the keys to their state at a revision. Keys that were created later are deleted.</summary>
     public static RevertTarget ToRevision(long revision) => new(revision, isUndo: false);
 
-    /// <summary>Returns the keys to their state at the end of the second that contains a time.</summary>
+    /// <summary>Returns the keys to their state at the end of the second that contains a time. A time
+    /// before the first write is refused.</summary>
     public static RevertTarget ToTime(DateTimeOffset time) => new(time);
 }

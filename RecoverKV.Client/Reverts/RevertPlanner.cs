@@ -10,6 +10,7 @@ internal sealed class RevertPlanner(
 {
     private long _revision, _present;
     private HashSet<long>? _leases;
+    private ChangeSize _size;
 
     public async Task<RevertPlan> PlanAsync()
     {
@@ -28,6 +29,7 @@ internal sealed class RevertPlanner(
                 Revision = _revision,
                 ReadRevision = _present,
                 Counts = spool.Counts,
+                Size = _size,
                 IsAtomic = run.IsAtomic,
                 IsResumed = saved?.Path is not null,
                 Run = run,
@@ -48,8 +50,11 @@ internal sealed class RevertPlanner(
         _revision = target.Time is not { } time ? target.Revision
             : await (target.Source?.RevisionAtAsync(time, cancellation)
                 ?? client.History.RevisionAtAsync(range, time, cancellation)).ConfigureAwait(false);
+        // It is probably a mistyped date, and the plan would delete every key.
+        if (target.Time is not null && _revision <= 1)
+            throw new RevisionUnknownException($"The time {target.Time:u} is before the first write.");
         // Writes after this revision stay. That includes those that race with the planning.
-        var kept = target.IsUndo ? _revision : target.UnchangedSince > 0 ? target.UnchangedSince : _present;
+        var kept = target.IsUndo ? target.Last : target.UnchangedSince > 0 ? target.UnchangedSince : _present;
         if (target.Time is not null) await ReadPresentAsync().ConfigureAwait(false);
         var cases = target.Source is { } source ? FromSourceAsync(source, kept) : FromHistoryAsync(kept);
         await foreach (var each in cases.ConfigureAwait(false))
@@ -59,20 +64,33 @@ internal sealed class RevertPlanner(
                 step = new RevertStep(step.Key, RevertAction.SkipLeased);
             if (step.IsWrite && (Limits.Broken(step.Key, view) ?? Limits.Broken(step.Value, view)) is { } broken)
                 throw new InvalidRequestException($"An old version exceeds the cluster's limits. {broken.Message}");
-            spool.Add(step);
+            Add(spool, step, each.Now);
         }
     }
 
+    private void Add(RevertSpool spool, RevertStep step, KeyValue? now)
+    {
+        spool.Add(step);
+        int? after = step.Action == RevertAction.Restore ? step.Value.Length : null;
+        if (step.IsWrite) _size = _size.Add(step.Key, now?.Value.Length, after);
+    }
+
+    // Whether a key again has what the undone revision put, as after a later put was taken back. An absent key never
+    // counts, because its later delete may have had a reason of its own.
+    private bool IsAsPut(KeyValue? put, KeyValue? now) => target.IsUndo && now is not null
+        && RevertCase.AreAlike(put, now) && (target.UnchangedSince == 0 || now.ModRevision <= target.UnchangedSince);
+
     private IAsyncEnumerable<RevertCase> FromHistoryAsync(long kept)
     {
-        if (_revision > _present)
-            throw new RevisionUnknownException($"Revision {_revision} does not exist yet; the newest is {_present}.");
-        var (from, to) = target.IsUndo ? (Math.Max(_revision - 1, 1), _revision) : (_revision, _present);
+        if (Math.Max(_revision, target.Last) is var newest && newest > _present)
+            throw new RevisionUnknownException($"Revision {newest} does not exist yet; the newest is {_present}.");
+        var (from, to) = target.IsUndo ? (Math.Max(_revision - 1, 1), target.Last) : (_revision, _present);
         var later = client.ChangesAsync(range, Math.Clamp(kept, from, _present), _present, cancellation);
         return client.ChangesAsync(range, from, to, cancellation)
             .PairAsync(change => change.Key, later, change => change.Key)
             .Select(pair => new RevertCase(
-                pair.Item.Key, pair.Item.Before, (pair.Other ?? pair.Item).After, pair.Other is not null));
+                pair.Item.Key, pair.Item.Before, (pair.Other ?? pair.Item).After,
+                pair.Other is { } change && !IsAsPut(pair.Item.After, change.After)));
     }
 
     private async IAsyncEnumerable<RevertCase> FromSourceAsync(IRevertSource source, long kept)
@@ -86,7 +104,8 @@ internal sealed class RevertPlanner(
                 ? past.IsSuperseded || past.After?.ModRevision != now?.ModRevision
                     || !RevertCase.AreAlike(past.After, now)
                 : now?.ModRevision > kept;
-            yield return new RevertCase(past.Key, past.Before, now, change is not null || differs);
+            var hasChanged = (change is not null || differs) && !IsAsPut(past.After, now);
+            yield return new RevertCase(past.Key, past.Before, now, hasChanged);
         }
     }
 
@@ -108,7 +127,7 @@ internal sealed class RevertPlanner(
                         new RevertCase(item.Key, change?.Before, now, HasChanged: true).Plan(),
                     _ => item.Step,
                 };
-                if (rest is { } needed) spool.Add(needed);
+                if (rest is { } needed) Add(spool, needed, now);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -154,8 +173,10 @@ internal sealed class RevertPlanner(
         if (!_leases.Contains(lease)) return false;
         try
         {
-            return await client.RecordsAsync(KeyRange.Only(now.Key), now.CreateRevision, cancellation)
-                .AnyAsync(first => first.Lease == lease, cancellation).ConfigureAwait(false);
+            // Unlike a read at that revision, this reaches the history files.
+            return await client
+                .ChangesAsync(KeyRange.Only(now.Key), now.CreateRevision - 1, now.CreateRevision, cancellation)
+                .AnyAsync(first => first.After?.Lease == lease, cancellation).ConfigureAwait(false);
         }
         catch (CompactedException)
         {

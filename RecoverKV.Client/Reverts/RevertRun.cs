@@ -28,6 +28,12 @@ internal sealed class RevertRun(
     public Func<WriteOperation[], Task<WriteResult>> Write { get; set; } =
         operations => client.WriteAsync(operations, returnPrevious: false);
 
+    /// <summary>How many revisions its commits have written.</summary>
+    public long Revisions { get; private set; }
+
+    /// <summary>Whether a write has had an unknown outcome, so that there may be more revisions.</summary>
+    public bool IsUncertain { get; private set; }
+
     /// <summary>What the latest commit has done so far. Thread-safe.</summary>
     public RevertResult Progress
     {
@@ -104,6 +110,11 @@ internal sealed class RevertRun(
                 Count(written, batch);
                 await RepeatDeletesAsync(batch, seen, written).ConfigureAwait(false);
             }
+            catch (OutcomeUnknownException)
+            {
+                IsUncertain = true;
+                throw;
+            }
             catch (StoreFullException) when (!IsAtomic && batch.Count > 1)
             {
                 // The quota counts a write with its whole size, even if it replaces as much.
@@ -167,6 +178,7 @@ internal sealed class RevertRun(
             foreach (var step in steps) _counts = _counts.Add(step.Action);
             _first = _first == 0 ? written.Revision : Math.Min(_first, written.Revision);
             _last = Math.Max(_last, written.Revision);
+            Revisions++;
         }
     }
 

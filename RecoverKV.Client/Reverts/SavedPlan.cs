@@ -16,7 +16,8 @@ internal sealed class SavedPlan(string directory, string name, string time)
     {
         if (target is not { ResumeDirectory: { } directory, Source: null }) return null;
         var subject = $"{cluster} {target.IsUndo} {Convert.ToHexString(range.From.Span)} "
-            + Convert.ToHexString(range.To.GetValueOrDefault().Span);
+            + Convert.ToHexString(range.To.GetValueOrDefault().Span)
+            + (target.Last > target.Revision ? $" {target.Last}" : "");
         var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(subject)), 0, 16);
         var time = $"t{target.Time?.ToUnixTimeSeconds()}";
         // A revert to a time can also be completed by its revision.

@@ -79,6 +79,7 @@ internal sealed class HistoryModel(SeenChange[] log)
         let now = At(changes.Key, revert.Read)
         where old != now
         let hasChanged = revert.IsUndo && changes.Any(c => c.Revision > revert.Revision && c.Revision <= revert.Read)
+            && (now.Value is null || now != At(changes.Key, revert.Revision))
         select old.Lease != 0 || now.Lease != 0 ? (changes.Key, RevertAction.SkipLeased, null)
             : hasChanged ? (changes.Key, RevertAction.SkipChanged, null)
             : (changes.Key, old.Value is null ? RevertAction.Delete : RevertAction.Restore, old.Value);

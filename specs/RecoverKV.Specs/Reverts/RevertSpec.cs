@@ -39,6 +39,46 @@ public sealed class RevertSpec : IAsyncLifetime
         Assert.Equal("b=3 d=2 f=2", await KeysAsync());
     }
 
+    [Fact]
+    public async Task Two_wrong_puts_are_taken_back_in_turn_unless_the_preview_came_before()
+    {
+        await WriteAsync("a=good");
+        var (first, second) = (await WriteAsync("a=bad"), await WriteAsync("a=worse"));
+        await Client.RevertAsync(All, Undo(second));
+
+        var previewed = await Client.RevertAsync(All, Undo(first) with { UnchangedSince = second });
+        await Client.RevertAsync(All, Undo(first));
+
+        Assert.Equal((new RevertCounts(0, 0, 1, 0), "a=good"), (previewed.Counts, await KeysAsync()));
+    }
+
+    [Fact]
+    public async Task An_undo_of_several_revisions_leaves_what_has_changed_after_the_last()
+    {
+        await WriteAsync("a=1 b=1 c=1 d=1");
+        var first = await WriteAsync("a=2 b");
+        var last = await WriteAsync("a=3 c=3 new=3");
+        var later = await WriteAsync("c=4 d=4");
+
+        var result = await Client.RevertAsync(All, Undo(first, last));
+
+        Assert.Equal((new RevertCounts(2, 1, 1, 0), "a=1 b=1 c=4 d=4"), (result.Counts, await KeysAsync()));
+        await Assert.ThrowsAsync<RevisionUnknownException>(() => Client.RevertAsync(All, Undo(first, later + 2)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => Undo(last, first));
+    }
+
+    [Fact]
+    public async Task A_time_before_the_first_write_is_refused()
+    {
+        await WriteAsync("a=1");
+
+        var refusal = await Assert.ThrowsAsync<RevisionUnknownException>(
+            () => Client.RevertAsync(All, ToTime(DateTimeOffset.UtcNow.AddYears(-1))));
+
+        Assert.Contains("before the first write", refusal.Message);
+        Assert.Equal("a=1", await KeysAsync());
+    }
+
     [Theory]
     [InlineData("preview")]
     [InlineData("plan")]
@@ -177,14 +217,17 @@ public sealed class RevertSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_summary_for_an_age_names_the_revision_that_completes_the_run()
+    public async Task The_summary_for_a_time_names_the_revision_that_completes_the_run()
     {
+        var good = await WriteAsync("a=1");
+        var time = (await Client.GetHistoryAsync(new() { Limit = 1 })).Entries[0].Time!.Value;
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow > time.AddSeconds(1.1));
         await FillAsync("k", 1025, 1);
 
         var run = await CommandRun.OfAsync(
-            $"revert k --prefix --to-time 1h --dry-run -c {_cluster.Endpoints}".Split(' '));
+            $"revert k --prefix --to-time {time.UtcDateTime:s}Z --dry-run -c {_cluster.Endpoints}".Split(' '));
 
-        Assert.Contains("the same command with --to-revision 1 for --to-time completes", run.Output);
+        Assert.Contains($"the same command with --to-revision {good} for --to-time completes", run.Output);
     }
 
     [Fact]
