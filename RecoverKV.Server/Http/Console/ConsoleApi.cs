@@ -139,7 +139,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
             workBytes: KeyHistory.Memory),
         ConsoleOperation.Compare => CallAsync<KeyVersions.Compare, KeyVersions.Difference>(
             http, (client, compare, _, end) => KeyVersions.CompareAsync(client, compare, end), ended,
-            workBytes: (long)KeyVersions.MemoryPerByte * LongestWrite),
+            workBytes: JsonFields.Memory + (long)KeyVersions.MemoryPerByte * LongestWrite),
         { } operation when IsEdit(operation) && !IsEditable =>
             throw new BadHttpRequestException(ReadOnly, Status403Forbidden),
         ConsoleOperation.Put => EditAsync<SingleKey.Put, SingleKey.Edited>(

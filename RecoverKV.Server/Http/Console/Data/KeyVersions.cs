@@ -1,5 +1,4 @@
 using RecoverKV.Client;
-using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
@@ -19,8 +18,10 @@ internal static class KeyVersions
 
     public sealed record Compare(string Key, long From, long To);
 
-    /// <summary>A side is null where the key was absent. The lines are null unless both values are text.</summary>
-    public sealed record Difference(Side? From, Side? To, bool IsSame, IReadOnlyList<DiffLine>? Lines, bool IsCut);
+    /// <summary>A side is null where the key was absent. The lines are null unless both values are text. For
+    /// two JSON values, they are those of <see cref="JsonFields"/>.</summary>
+    public sealed record Difference(
+        Side? From, Side? To, bool IsSame, IReadOnlyList<DiffLine>? Lines, bool IsCut, bool IsByField);
 
     public sealed record Side(int Size, bool IsLeased);
 
@@ -29,19 +30,21 @@ internal static class KeyVersions
     {
         var range = KeyRange.Only(KeyText.Parse(request.Key));
         var ((from, before), (to, after)) = (await ReadAsync(request.From), await ReadAsync(request.To));
-        var lines = TextDiff.Of(before.Span, after.Span);
+        var fields = JsonFields.Of(before) is { } a && JsonFields.Of(after) is { } b ? TextDiff.Of(a, b) : null;
+        // Values with equal fields can still differ in their layout.
+        var isByField = fields is [_, ..];
+        var lines = isByField ? fields : TextDiff.Of(before.Span, after.Span);
         var length = 0;
         var shown = lines?.Take(MaxLines)
             .Select(line => line with { Text = Shortened(line.Text) })
             .TakeWhile(line => (length += line.Text.Length) <= MaxLength).ToList();
         return new Difference(
-            from, to, before.Span.SequenceEqual(after.Span), shown, IsCut: shown?.SequenceEqual(lines!) == false);
+            from, to, before.Span.SequenceEqual(after.Span), shown, IsCut: shown?.SequenceEqual(lines!) == false,
+            isByField);
 
         async Task<(Side?, ReadOnlyMemory<byte>)> ReadAsync(long revision)
         {
-            var query = new RangeQuery { Range = range, Revision = KeyHistory.Checked(revision) };
-            var read = await client.RangeAsync(query, cancellationToken: cancellation);
-            return read.Items is [var item] && !ReservedKeys.Holds(item.Key)
+            return await SingleKey.VersionAsync(client, range, KeyHistory.Checked(revision), cancellation) is { } item
                 ? (new Side(item.Value.Length, item.Lease != 0), item.Value)
                 : default;
         }

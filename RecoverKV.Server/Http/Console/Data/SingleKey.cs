@@ -28,11 +28,10 @@ internal static class SingleKey
 
     public static async Task<Found> GetAsync(RecoverKvClient client, Get request, CancellationToken cancellation)
     {
-        var query = new RangeQuery { Range = KeyRange.Only(KeyText.Parse(request.Key)), Revision = request.Revision };
+        var key = KeyRange.Only(KeyText.Parse(request.Key));
         try
         {
-            var read = await client.RangeAsync(query, cancellationToken: cancellation);
-            if (read.Items is not [var item] || ReservedKeys.Holds(item.Key)) return new Found(null);
+            if (await VersionAsync(client, key, request.Revision, cancellation) is not { } item) return new Found(null);
             var (left, isHidden) = await LeaseLeftAsync(client, item.Lease, cancellation);
             return new Found(
                 new Item(item.Value, item.Version, item.CreateRevision, item.ModRevision, item.Lease, left, isHidden));
@@ -41,6 +40,29 @@ internal static class SingleKey
         {
             return new Found(null, IsCompacted: true);
         }
+    }
+
+    /// <summary>The version of a key at a revision, which may be only in the history files; null if it was
+    /// absent.</summary>
+    /// <exception cref="CompactedException">The history does not reach back to the revision.</exception>
+    public static async Task<KeyValue?> VersionAsync(
+        RecoverKvClient client, KeyRange key, long revision, CancellationToken cancellation)
+    {
+        try
+        {
+            return ItemOf(await client.RangeAsync(
+                new RangeQuery { Range = key, Revision = revision }, cancellationToken: cancellation));
+        }
+        catch (CompactedException)
+        {
+            var now = await client.RangeAsync(new RangeQuery { Range = key }, cancellationToken: cancellation);
+            var change = await client.History.ChangesAsync(key, revision, now.Revision, keysOnly: false, cancellation)
+                .FirstOrDefaultAsync(cancellation);
+            return change is null ? ItemOf(now) : change.Before;
+        }
+
+        static KeyValue? ItemOf(RangeResult read) =>
+            read.Items is [var item] && !ReservedKeys.Holds(item.Key) ? item : null;
     }
 
     /// <summary>Stores a value. An existing key keeps its lease.</summary>

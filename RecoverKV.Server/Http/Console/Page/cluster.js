@@ -2,7 +2,7 @@
 
 import { Chart, chartSpan, linear, logarithmic } from "./chart.js";
 import { badge, bar, byId, fact, html, update } from "./dom.js";
-import { bytes, clock, count, duration, integer, rate } from "./format.js";
+import { bytes, clock, count, dateTime, duration, integer, rate } from "./format.js";
 import { drawTopology, roleOf, toneOf } from "./topology.js";
 
 const maxEvents = 200;
@@ -77,7 +77,8 @@ function showTotals(nodes) {
     ?? nodes.filter(node => node.epoch !== "0").sort((a, b) => b.revision - a.revision)[0];
   const { keys, usage, revision, epoch } = newest ?? {};
   const totals = { Keys: keys, "Leases and TTLs": usage?.leases, Revision: revision, Epoch: epoch };
-  update(byId("totals"), Object.entries(totals).map(([name, value]) => fact(name, optional(value, integer))));
+  update(byId("totals"), Object.entries(totals)
+    .map(([name, value]) => fact(name, optional(value, name === "Revision" ? String : integer))));
 }
 
 const optional = (value, format) => (value == null ? "–" : format(value));
@@ -126,6 +127,6 @@ function quota(name, amount) {
 }
 
 const eventRow = event => html("li", { "data-tone": event.tone },
-  html("time", { title: new Date(event.time).toLocaleString() }, clock(event.time)),
+  html("time", { title: dateTime(event.time) }, clock(event.time)),
   html("span", { class: "dot" }),
   html("span", {}, event.text, event.detail && html("small", {}, event.detail)));

@@ -2,7 +2,7 @@
 
 import { latestOnly } from "./api.js";
 import { button, byId, html, update } from "./dom.js";
-import { bytes, integer } from "./format.js";
+import { bytes } from "./format.js";
 import { keyLink } from "./route.js";
 import { textPieces } from "./value.js";
 
@@ -24,7 +24,7 @@ export function showVersions(key, entries, revision, restore) {
 
   function side(name, i) {
     const select = html("select", {},
-      offered.map(it => html("option", { value: it, selected: it === chosen[i] }, `revision ${integer(it)}`)));
+      offered.map(it => html("option", { value: it, selected: it === chosen[i] }, `revision ${it}`)));
     select.addEventListener("change", () => {
       chosen[i] = select.value;
       compare();
@@ -58,11 +58,12 @@ export function showVersions(key, entries, revision, restore) {
 
 const note = text => html("p", { class: "empty" }, text);
 
-function difference({ from, to, isSame, lines, isCut }) {
+function difference({ from, to, isSame, lines, isCut, isByField }) {
   if (isSame) return note(from && to ? "The values are equal." : from || to ? "The value is empty." : "No values.");
   if (!lines) return note("Binary values are not compared. Open a value to see or download its bytes.");
   const line = ({ kind, text }) =>
     html({ removed: "del", added: "ins" }[kind] ?? "div", { class: `data ${kind}` }, [...textPieces(text)].join(""));
-  return [isCut && note("The difference is too long to show in full. Open a value to download it."),
+  return [isByField && html("div", { class: "data skipped" }, "JSON, compared by its fields"),
+    isCut && note("The difference is too long to show in full. Open a value to download it."),
     ...lines.map(line)];
 }

@@ -70,9 +70,18 @@ export const fact = (term, ...description) => html("div", {}, html("dt", {}, ter
 
 export const emptyRow = (columns, text) => html("tr", {}, html("td", { class: "empty", colspan: columns }, text));
 
+/** Escapes the spaces at both ends of a key, which could not be seen. The result names the same key. */
+export function withVisibleEnds(text) {
+  const escape = spaces => spaces.replaceAll(" ", "\\x20")
+    .replace(/\s/g, space => `\\u${space.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  const [start, inner] = [text.length - text.trimStart().length, text.trim()];
+  return escape(text.slice(0, start)) + inner + escape(text.slice(start + inner.length));
+}
+
 /** Shows text that the node has escaped, such as a key, with its escapes highlighted. */
 export function escaped(text, maxLength = 300) {
-  const parts = text.slice(0, maxLength).split(/((?:\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\\])+)/);
+  const shown = withVisibleEnds(text);
+  const parts = shown.slice(0, maxLength).split(/((?:\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\\])+)/);
   const nodes = parts.map((part, i) => (i % 2 ? html("span", { class: "escape" }, part) : part));
-  return html("span", { class: "data" }, nodes, text.length > maxLength && "…");
+  return html("span", { class: "data" }, nodes, shown.length > maxLength && "…");
 }

@@ -1,7 +1,7 @@
 // The dialogs that put and delete a key. Both apply only if the key still has the revision that the page showed.
 
 import { call, Unreachable } from "./api.js";
-import { byId, escaped, update } from "./dom.js";
+import { byId, escaped, update, withVisibleEnds } from "./dom.js";
 import { editableText, fromHex, lineEndsOf, toBase64, toHex, withLineEnds } from "./value.js";
 
 const [keyInput, valueInput, hexInput] = ["put-key", "put-value", "put-hex"].map(byId);
@@ -24,13 +24,13 @@ export function editKey({ key, value = new Uint8Array(), modRevision = "0" }, on
   const isNew = modRevision === "0";
   const text = editableText(value);
   byId("put-title").textContent = isNew ? "New key" : "Edit value";
-  keyInput.value = key;
+  keyInput.value = isNew ? key : withVisibleEnds(key);
   keyInput.readOnly = !isNew;
   hexInput.checked = text === null;
   setText(text ?? toHex(value));
   open(byId("put-dialog"), async () => {
     const entered = enteredValue(hexInput.checked);
-    const request = { key: keyInput.value.toWellFormed(), value: toBase64(entered), modRevision };
+    const request = { key: isNew ? keyInput.value.toWellFormed() : key, value: toBase64(entered), modRevision };
     const { isApplied } = await call("put", request);
     onChange(request.key);
     if (!isApplied) throw new Error(isNew ? "Not saved: this key already exists." : conflict("saved"));

@@ -3,6 +3,7 @@
 const threeDigits = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
+/** For counts. Revisions are shown without separators, so that they can be pasted into a command. */
 export const integer = value => BigInt(value).toLocaleString("en");
 
 export const count = (value, noun) => `${integer(value)} ${noun}${BigInt(value) === 1n ? "" : "s"}`;
@@ -11,8 +12,13 @@ export const rate = value => compact.format(value < 10 ? Math.round(10 * value) 
 
 export const clock = time => new Date(time).toLocaleTimeString("en-GB");
 
-/** A local time, such as 2026-03-01 14:05:09. */
-export const dateTime = time => new Date(time).toLocaleString("sv-SE");
+/** A local time as the command line accepts it, such as 2026-03-01 14:05:09 +01:00. */
+export function dateTime(time) {
+  const date = new Date(time);
+  const east = -date.getTimezoneOffset();
+  const offset = new Date(60_000 * Math.abs(east)).toISOString().slice(11, 16);
+  return `${date.toLocaleString("sv-SE")} ${east < 0 ? "-" : "+"}${offset}`;
+}
 
 export function bytes(value) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];

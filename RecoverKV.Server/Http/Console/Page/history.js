@@ -2,8 +2,8 @@
 
 import { latestOnly } from "./api.js";
 import { showVersions } from "./compare.js";
-import { badge, byId, emptyRow, escaped, fact, html, update } from "./dom.js";
-import { count, dateTime, integer } from "./format.js";
+import { badge, byId, emptyRow, escaped, fact, html, update, withVisibleEnds } from "./dom.js";
+import { count, dateTime } from "./format.js";
 import { Pager } from "./pager.js";
 import { previewRevert } from "./revert.js";
 import { link } from "./route.js";
@@ -28,7 +28,7 @@ export function openHistory({ prefix = "", key, revision }) {
   if (next.key !== scope.key || next.prefix !== scope.prefix) resetHistory();
   scope = next;
   wanted = /^[1-9]\d{0,17}$/.test(revision) ? revision : undefined;
-  input.value = key || prefix;
+  input.value = key ? withVisibleEnds(key) : prefix;
   exactInput.checked = Boolean(key);
   load();
 }
@@ -64,9 +64,9 @@ async function load() {
   const isOther = entry?.revision !== selected?.revision;
   selected = entry;
   pager.setNext(page.next);
-  update(byId("history-error"), wanted && !entry && `Revision ${integer(wanted)} `
+  update(byId("history-error"), wanted && !entry && `Revision ${wanted} `
     + (BigInt(wanted) <= BigInt(page.oldestRevision) ? "has been compacted." : "did not change these keys."));
-  update(byId("history-window"), `The history goes back to revision ${integer(page.oldestRevision)}`,
+  update(byId("history-window"), `The history goes back to revision ${page.oldestRevision}`,
     page.oldestTime && ` (${dateTime(page.oldestTime)})`, ".");
   update(rows, page.entries.length ? page.entries.map(row) : emptyRow(3, "No changes since then."));
   update(byId("history-status"), `Page ${pager.number}, ${count(page.entries.length, "revision")}`);
@@ -82,7 +82,7 @@ function row(entry) {
     "aria-current": entry.revision === selected?.revision && "true",
   };
   return html("tr", {},
-    html("td", { class: "number" }, html("a", attributes, integer(entry.revision))),
+    html("td", { class: "number" }, html("a", attributes, entry.revision)),
     html("td", { class: "clip" }, kindsOf(entry).map(kind => html("div", {},
       kindBadge(kind), " ", !scope.key && (isOneKey ? escaped(entry.firstKey) : count(entry[kind], "key"))))),
     html("td", { class: "stamp" }, html("div", {}, authorOf(entry)), html("div", { class: "muted" }, timeOf(entry))));
@@ -101,9 +101,9 @@ function authorOf({ user, author, cause }) {
 }
 
 function showRevision(entries, isOther) {
-  update(byId("revision-title"), `Revision ${integer(selected.revision)}`);
+  update(byId("revision-title"), `Revision ${selected.revision}`);
   update(byId("revision-facts"), fact("Time", timeOf(selected)), fact("By", authorOf(selected)));
-  byId("changed-keys").hidden = Boolean(scope.key);
+  byId("changed-keys").hidden = byId("revision-return").hidden = Boolean(scope.key);
   byId("versions").hidden = !scope.key;
   if (scope.key) {
     const restore = revision => previewRevert({ ...scope, revision, seen, isUndo: false }, showNewest);
@@ -145,6 +145,9 @@ byId("changed-form").addEventListener("submit", event => {
 
 byId("revision-undo").addEventListener("click", () =>
   previewRevert({ ...scope, revision: selected.revision, seen, isUndo: true }, showNewest));
+
+byId("revision-return").addEventListener("click", () =>
+  previewRevert({ ...scope, revision: selected.revision, seen, isUndo: false }, showNewest));
 
 rows.addEventListener("click", event => {
   if (!event.target.closest("a")) event.target.closest("tr")?.querySelector("a")?.click();

@@ -36,7 +36,7 @@ export async function showKey(key, onChange, revision) {
   const rendered = renderings(item.value);
   show(
     head(key, actions),
-    revision && html("p", { class: "notice" }, `This is the version as of revision ${integer(revision)}.`),
+    revision && html("p", { class: "notice" }, `This is the version as of revision ${revision}.`),
     facts(item, rendered.lineEnds, revision),
     ...valueView(item.value, rendered, earlier));
 }
@@ -63,8 +63,8 @@ function facts(item, lineEnds, revision) {
   return html("dl", {},
     fact("Size", bytes(item.value.length)),
     fact("Version", integer(item.version)),
-    fact("Create revision", integer(item.createRevision)),
-    fact("Mod revision", integer(item.modRevision)),
+    fact("Create revision", item.createRevision),
+    fact("Mod revision", item.modRevision),
     fact("Lease", lease),
     lineEnds && fact("Line ends", lineEnds));
 }

@@ -83,7 +83,7 @@ function row({ key, name, isGroup, version, modRevision }) {
   return html("tr", {},
     html("td", { class: "clip" }, html("a", { ...attributes, tabindex: -1 }, escaped(name))),
     html("td", { class: "number muted" }, !isGroup && integer(version)),
-    html("td", { class: "number muted" }, !isGroup && integer(modRevision)));
+    html("td", { class: "number muted" }, !isGroup && modRevision));
 }
 
 function goTo(hash) {

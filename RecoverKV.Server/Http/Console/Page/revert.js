@@ -19,8 +19,10 @@ let isWriting = false;
 export function previewRevert(request, onChange) {
   if (isWriting) return dialog.showModal();
   const { key, prefix, revision, isUndo } = request;
-  update(confirm, isUndo ? "Take back" : "Restore");
-  update(byId("revert-title"), `${isUndo ? "Take back" : "Restore the value of"} revision ${integer(revision)}`);
+  const [verb, title] = isUndo ? ["Take back", "Take back"]
+    : key ? ["Restore", "Restore the value of"] : ["Return", "Return to"];
+  update(confirm, verb);
+  update(byId("revert-title"), `${title} revision ${revision}`);
   update(byId("revert-scope"), key ? escaped(key) : prefix ? ["Keys that start with ", escaped(prefix)] : "All keys");
   confirm.onclick = () => run(false);
   dialog.showModal();

@@ -2,7 +2,7 @@
 
 import { sleep, stream, Unavailable } from "./api.js";
 import { badge, byId, escaped, html, update } from "./dom.js";
-import { bytes, count, integer } from "./format.js";
+import { bytes, count } from "./format.js";
 import { keyLink } from "./route.js";
 
 const maxRows = 500;
@@ -65,7 +65,7 @@ function show({ changes, skipped }) {
 
 function row({ revision, isDelete, key, isKeyCut, value, isValueCut, size }) {
   return html("tr", {},
-    html("td", { class: "number muted" }, integer(revision)),
+    html("td", { class: "number muted" }, revision),
     html("td", {}, isDelete ? badge("DELETE", "bad") : badge("PUT", "info")),
     html("td", { class: "clip" }, isKeyCut ? [escaped(key), "…"] : html("a", { href: keyLink(key) }, escaped(key))),
     html("td", { class: "clip" }, preview(value, isValueCut, size)));

@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -49,6 +50,41 @@ public sealed class ConsoleHistorySpec(ConsoleNode node)
         Assert.Equal(1, (int)binary["to"]!["size"]!);
 
         Task<JsonNode> CompareAsync(long to) => node.CallAsync("compare", new { key, from, to });
+    }
+
+    [Theory]
+    [InlineData("""{"a":{"id":9007199254740993}}""", """{"a": {"id": 9007199254740992}}""", true,
+        "a.id: 9007199254740993|a.id: 9007199254740992")]
+    [InlineData("""{"b":[1.0,{}],"a.b":""}""", """{"b":[1,[]],"a.b":null}""", true,
+        """b[0]: 1.0|b[1]: {}|"a.b": ""|b[0]: 1|b[1]: []|"a.b": null""")]
+    [InlineData("""{"2":0,"1":0}""", """{"1":0,"2":0,"2":1}""", true, "2: 0|2: 0|2: 1")]
+    [InlineData("[1,2]", "[1, 2]", false, "[1,2]|[1, 2]")]
+    [InlineData("[1]", "[1", false, "[1]|[1")]
+    public async Task Json_is_compared_by_its_fields_as_they_are_written(
+        string before, string after, bool isByField, string changed)
+    {
+        const string key = "fields";
+        var (from, to) = (await PutAsync(key, before), await PutAsync(key, after));
+
+        var difference = await node.CallAsync("compare", new { key, from, to });
+
+        var lines = difference["lines"]!.AsArray().Where(line => $"{line!["kind"]}" != "same");
+        Assert.Equal(changed, string.Join('|', lines.Select(line => line!["text"])));
+        Assert.Equal(isByField, (bool)difference["isByField"]!);
+    }
+
+    [Fact]
+    public void Json_that_is_too_large_or_too_deep_is_not_listed_by_fields()
+    {
+        var numbers = string.Join(',', Enumerable.Range(0, 2000));
+        string[] values =
+        [
+            $"[\"{new string('x', JsonFields.MaxValueBytes)}\"]", $"{{\"{new string('x', 1000)}\":[{numbers}]}}",
+            new string('[', 1000) + new string(']', 1000),
+        ];
+
+        Assert.All(values, value => Assert.Null(JsonFields.Of(Encoding.UTF8.GetBytes(value))));
+        Assert.NotNull(JsonFields.Of(Encoding.UTF8.GetBytes($"{{\"x\":[{numbers}]}}")));
     }
 
     [Fact]
