@@ -2,11 +2,13 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Runtime.CompilerServices;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
 
-/// <summary><c>history KEY [--prefix] [--diff] [--limit N] [--before N|--revision N] [--from URL]</c></summary>
+/// <summary><c>history KEY [--prefix] [--diff] [--since TIME] [--by USER] [--limit N] [--before N|--revision N]
+/// [--from URL]</c></summary>
 internal sealed class HistoryCommand
 {
     private const int PageEntries = 4096, DiffedKeys = 20;
@@ -14,8 +16,14 @@ internal sealed class HistoryCommand
     private readonly Option<bool> _diff = Arguments.Flag(
         "--diff", $"Show how the values changed. Without --revision, this covers {DiffedKeys} keys of each revision.");
 
-    private readonly Option<int> _limit =
-        Arguments.Number("--limit", 50, 0, 1_000_000_000, "Print at most N revisions; 0 means no limit.");
+    private readonly Option<string?> _since = Arguments.Text(
+        "--since", "TIME", "Print only the revisions from this time on: a time with its zone, or an age such as 10m.");
+
+    private readonly Option<string?> _by = Arguments.Text(
+        "--by", "USER", "Print only the revisions of this user, or of (anonymous), (cluster) or (unknown).");
+
+    private readonly Option<int> _limit = Arguments.Number(
+        "--limit", 50, 0, 1_000_000_000, "Print at most N revisions; a folded run counts as one. 0 means no limit.");
 
     private readonly Option<long> _before = Arguments.Revision("--before", "Print only the revisions before this one.");
     private readonly Option<long> _revision = Arguments.Revision("Print only this revision, with each of its keys.");
@@ -28,60 +36,73 @@ internal sealed class HistoryCommand
         _terminal = context.Terminal;
         _command = context.NewCommand("history", "Show who changed a key or a prefix, and when", parsed =>
         {
-            var options = OptionsOf(parsed);
-            return (client, cancellation) => FromClusterAsync(parsed, client.History, options, cancellation);
+            var query = QueryOf(parsed);
+            return (client, cancellation) => FromClusterAsync(parsed, client.History, query, cancellation);
         });
-        _keys = new HistoryArguments(context, _command, _diff, _limit, _before, _revision);
+        _keys = new HistoryArguments(context, _command, _diff, _since, _by, _limit, _before, _revision);
         var fromCluster = (AsynchronousCommandLineAction)_command.Action!;
         _command.SetAction((parsed, cancellation) => _keys.Url(parsed) is null
             ? fromCluster.InvokeAsync(parsed, cancellation)
-            : FromArchiveAsync(parsed, OptionsOf(parsed), cancellation));
+            : FromArchiveAsync(parsed, QueryOf(parsed), cancellation));
     }
 
     public static Command Create(CommandContext context) => new HistoryCommand(context)._command;
 
-    // One entry more than the limit shows whether there are older ones.
-    private HistoryOptions OptionsOf(ParseResult parsed) =>
-        parsed.GetValue(_revision) != 0 && parsed.GetValue(_before) != 0
-            ? throw new UsageException("--revision and --before cannot be used together")
-            : new HistoryOptions
-            {
-                Range = _keys.RangeOf(parsed),
-                Before = parsed.GetValue(_before),
-                Limit = parsed.GetValue(_limit) is > 0 and var limit ? limit + 1 : int.MaxValue,
-            };
+    private Query QueryOf(ParseResult parsed)
+    {
+        if (parsed.GetValue(_revision) != 0 && parsed.GetValue(_before) != 0)
+            throw new UsageException("--revision and --before cannot be used together");
+        // One entry more than the limit shows whether there are older ones.
+        var limit = parsed.GetValue(_limit) is > 0 and var most ? most + 1 : int.MaxValue;
+        return new Query(
+            new HistoryOptions { Range = _keys.RangeOf(parsed), Before = parsed.GetValue(_before), Limit = limit },
+            parsed.GetValue(_since) is { } since ? PastedTime.Parse(since, DateTimeOffset.UtcNow, _since.Name) : null,
+            parsed.GetValue(_by),
+            Folds: _terminal.OutputIsTerminal && !JsonOutput.IsRequested(parsed) && !parsed.GetValue(_diff));
+    }
 
     private async Task<int> FromClusterAsync(
-        ParseResult parsed, HistoryReader reader, HistoryOptions options, CancellationToken cancellation)
+        ParseResult parsed, HistoryReader reader, Query query, CancellationToken cancellation)
     {
-        var listed = parsed.GetValue(_revision) != 0 ? OneAsync(parsed, reader, cancellation) : ListAsync();
-        var printed = await PrintAsync(parsed, listed, null, cancellation);
-        var window = await reader.WindowAsync(options.Range, cancellation);
+        var printed = await PrintAsync(
+            parsed, query,
+            options => parsed.GetValue(_revision) != 0 ? OneAsync(parsed, reader, options.Range) : ListAsync(options),
+            null, cancellation);
+        var window = await reader.WindowAsync(query.Options.Range, cancellation);
         return Finish(parsed, printed, "the key history", window);
 
-        async IAsyncEnumerable<Listed> ListAsync()
+        async IAsyncEnumerable<HistoryLine> ListAsync(HistoryOptions options)
         {
             for (var next = options with { Limit = Math.Min(options.Limit, PageEntries) }; ;)
             {
                 var page = await reader.ListAsync(next, cancellation);
                 foreach (var entry in page.Entries)
-                    yield return new(entry, ChangesOf(parsed, reader, entry.Revision).Take(ShownKeys(parsed)));
+                    yield return new(entry, ChangesOf(parsed, reader, options.Range, entry.Revision)
+                        .Take(ShownKeys(parsed)));
                 if (!page.More) break;
-                next = next with { Before = page.Entries[^1].Revision };
+                next = next with { Before = page.Entries[^1].Revision, Limit = Math.Min(8 * next.Limit, PageEntries) };
             }
         }
     }
 
-    private Task<int> FromArchiveAsync(ParseResult parsed, HistoryOptions options, CancellationToken cancellation) =>
+    private Task<int> FromArchiveAsync(ParseResult parsed, Query query, CancellationToken cancellation) =>
         _keys.UseArchiveAsync(parsed, null, async (archive, inventory) =>
         {
             using var progress = new StepProgress(_terminal);
             var history = new ArchiveHistory(archive, inventory, progress.Show, progress.Warn);
-            var items = parsed.GetValue(_revision) is not 0 and var revision
-                ? OneAsync(parsed, await history.OpenAsync(revision, cancellation))
-                : history.ListAsync(options, ShownKeys(parsed), cancellation)
-                    .Select(item => new Listed(item.Entry, item.Changes.ToAsyncEnumerable()));
-            var printed = await PrintAsync(parsed, items, progress, cancellation);
+            var one = parsed.GetValue(_revision) is not 0 and var revision
+                ? await history.OpenAsync(revision, cancellation)
+                : null;
+            // Each page is a replay, so it is as large as possible if the limit does not count revisions.
+            if (query.Folds || query.By is not null)
+                query = query with { Options = query.Options with { Limit = int.MaxValue } };
+            var printed = await PrintAsync(
+                parsed, query,
+                options => one is not null
+                    ? OneAsync(parsed, one, options.Range)
+                    : history.ListAsync(options, ShownKeys(parsed), cancellation)
+                        .Select(item => new HistoryLine(item.Entry, item.Changes.ToAsyncEnumerable())),
+                progress, cancellation);
             var (start, end) = (inventory.Snapshots[0].End, inventory.Newest);
             progress.Report($"the archive ends at {end}");
             var time = DateTimeOffset.FromUnixTimeMilliseconds(start.Time);
@@ -91,38 +112,50 @@ internal sealed class HistoryCommand
     private int ShownKeys(ParseResult parsed) => parsed.GetValue(_diff) ? DiffedKeys : 0;
 
     // The enumeration supplies the cancellation token.
-    private IAsyncEnumerable<KeyChange> ChangesOf(ParseResult parsed, HistoryReader reader, long revision) => reader
-        .ChangesAsync(_keys.RangeOf(parsed), revision - 1, revision, !parsed.GetValue(_diff), CancellationToken.None);
+    private IAsyncEnumerable<KeyChange> ChangesOf(
+        ParseResult parsed, HistoryReader reader, KeyRange range, long revision) =>
+        reader.ChangesAsync(range, revision - 1, revision, !parsed.GetValue(_diff), CancellationToken.None);
 
-    private async IAsyncEnumerable<Listed> OneAsync(
-        ParseResult parsed, HistoryReader reader, [EnumeratorCancellation] CancellationToken cancellation = default)
+    private async IAsyncEnumerable<HistoryLine> OneAsync(
+        ParseResult parsed, HistoryReader reader, KeyRange range,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var revision = parsed.GetValue(_revision);
         // Unlike a listing, this fails for a revision that is compacted or in the future.
-        if (!await ChangesOf(parsed, reader, revision).AnyAsync(cancellation)) yield break;
-        var options = new HistoryOptions { Range = _keys.RangeOf(parsed), Before = revision + 1, Limit = 1 };
+        if (!await ChangesOf(parsed, reader, range, revision).AnyAsync(cancellation)) yield break;
+        var options = new HistoryOptions { Range = range, Before = revision + 1, Limit = 1 };
         foreach (var entry in (await reader.ListAsync(options, cancellation)).Entries)
-            yield return new(entry, ChangesOf(parsed, reader, revision));
+            yield return new(entry, ChangesOf(parsed, reader, range, revision));
     }
 
-    // Returns the last revision that it has printed, or 0.
-    private async Task<(long Last, bool More)> PrintAsync(
-        ParseResult parsed, IAsyncEnumerable<Listed> items, StepProgress? progress, CancellationToken cancellation)
+    private async Task<Printed> PrintAsync(
+        ParseResult parsed, Query query, Func<HistoryOptions, IAsyncEnumerable<HistoryLine>> list,
+        StepProgress? progress, CancellationToken cancellation)
     {
         var text = new HistoryText(_terminal, parsed, _keys.Key.FormOf(parsed), parsed.GetValue(_diff));
         long count = 0, last = 0;
-        await foreach (var (entry, changes) in items.WithCancellation(cancellation))
+        await foreach (var line in query.Select(list(query.Options)).WithCancellation(cancellation))
         {
-            if (count > 0 && count == parsed.GetValue(_limit)) return (last, true);
+            if (count > 0 && count == parsed.GetValue(_limit)) return new(last, More: true);
             progress?.Clear();
-            await text.PrintAsync(entry, changes, cancellation);
-            (count, last) = (count + 1, entry.Revision);
+            await text.PrintAsync(line, cancellation);
+            (count, last) = (count + 1, line.Entry.Revision);
         }
 
-        return (last, false);
+        if (count > 0 || query.Options.Range.Single is not { } key) return new(last);
+        try
+        {
+            var prefix = list(query.Options with { Range = KeyRange.Prefix(key) });
+            return new(0, NeedsPrefix: await (query with { Folds = false }).Select(prefix).AnyAsync(cancellation));
+        }
+        catch (RecoverKvException)
+        {
+            // It is only a hint, and the user may not be allowed to read the prefix.
+            return new(0);
+        }
     }
 
-    private int Finish(ParseResult parsed, (long Last, bool More) printed, string source, HistoryResult window)
+    private int Finish(ParseResult parsed, Printed printed, string source, HistoryResult window)
     {
         var time = HistoryText.Show(window.OldestTime);
         JsonOutput.Print(_terminal, parsed, null, json =>
@@ -138,8 +171,22 @@ internal sealed class HistoryCommand
         _terminal.Error.WriteLine(
             $"{Failures.Prefix}{(printed.Last == 0 ? "found no changes; " : "")}{source} {reach}"
             + (printed.More ? $"; continue with --before {printed.Last}" : ""));
+        if (printed.NeedsPrefix)
+            _terminal.Error.WriteLine($"{Failures.Prefix}keys that start with this key have changes; add --prefix");
         return printed.Last == 0 ? ExitCode.Negative : ExitCode.Done;
     }
 
-    private sealed record Listed(HistoryEntry Entry, IAsyncEnumerable<KeyChange> Changes);
+    // The last revision that was printed, or 0.
+    private sealed record Printed(long Last, bool More = false, bool NeedsPrefix = false);
+
+    private sealed record Query(HistoryOptions Options, DateTimeOffset? Since, string? By, bool Folds)
+    {
+        // Runs are found before the other authors are left out, so that none spans their revisions.
+        public IAsyncEnumerable<HistoryLine> Select(IAsyncEnumerable<HistoryLine> all)
+        {
+            var recent = all.TakeWhile(line => !(line.Entry.Time?.ToUnixTimeSeconds() < Since?.ToUnixTimeSeconds()));
+            return (Folds ? HistoryRun.FoldAsync(recent) : recent)
+                .Where(line => By is null || By == line.Entry.User || By == HistoryText.UserOf(line.Entry));
+        }
+    }
 }

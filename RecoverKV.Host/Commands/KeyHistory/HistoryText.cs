@@ -17,10 +17,14 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
 
     public static string? Show(DateTimeOffset? time) => time is { } known ? ChangeSummary.Show(known) : null;
 
-    /// <summary>Prints a revision, and those of its changes that are given.</summary>
-    public async Task PrintAsync(
-        HistoryEntry entry, IAsyncEnumerable<KeyChange> changes, CancellationToken cancellation)
+    /// <summary>The author of a revision, as its line shows it.</summary>
+    public static string UserOf(HistoryEntry entry) =>
+        entry.User is { } name ? Quoted(ControlCharacters.Escape(name)) : $"({AuthorOf(entry)})";
+
+    /// <summary>Prints a run, or a revision and those of its changes that are given.</summary>
+    public async Task PrintAsync(HistoryLine listed, CancellationToken cancellation)
     {
+        var (entry, changes, run) = listed;
         var (total, shown) = (entry.Created + entry.Changed + entry.Deleted, 0L);
         var (cause, removed) = entry.Cause switch
         {
@@ -29,25 +33,20 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
             ChangeCause.LeaseRevoked => ("revocation", "revoked"),
             _ => ("unknown", "deleted or expired"),
         };
-        var author = entry.Author switch
-        {
-            ChangeAuthor.User => "user",
-            ChangeAuthor.NoLogin => "anonymous",
-            ChangeAuthor.Node => "cluster",
-            _ => "unknown",
-        };
-        (string Verb, long Count)[] parts =
+        (string Verb, long Count)[] all =
             [("created", entry.Created), ("changed", entry.Changed), (removed, entry.Deleted)];
-        var what = parts.Where(part => part.Count > 0)
-            .Select(part => $"{part.Verb} {(total == 1 ? Quoted(Show(entry.FirstKey, form)) : Keys(part.Count))}");
-        var user = entry.User is { } name ? Quoted(ControlCharacters.Escape(name)) : $"({author})";
-        var line = $"{entry.Revision,-6}  {Show(entry.Time) ?? "(unknown)",-20}  {user,-11}  {string.Join(", ", what)}";
+        var (parts, key) = (all.Where(part => part.Count > 0), Quoted(Show(entry.FirstKey, form)));
+        var (revisions, what) = run is null
+            ? ($"{entry.Revision}",
+                string.Join(", ", parts.Select(part => $"{part.Verb} {(total == 1 ? key : Keys(part.Count))}")))
+            : ($"{entry.Revision}..{run.Last}", Describe(run, key, parts));
+        var line = $"{revisions,-6}  {Show(entry.Time) ?? "(unknown)",-20}  {UserOf(entry),-11}  {what}";
         JsonOutput.Print(terminal, parsed, line, json =>
         {
             json.WriteNumber("revision", entry.Revision);
             json.WriteString("time", Show(entry.Time));
             json.WriteString("user", entry.User);
-            json.WriteString("author", author);
+            json.WriteString("author", AuthorOf(entry));
             json.WriteString("cause", cause);
             json.WriteNumber("created", entry.Created);
             json.WriteNumber("changed", entry.Changed);
@@ -63,6 +62,22 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
         if (shown > 0 && shown < total && !JsonOutput.IsRequested(parsed))
             terminal.Out.WriteLine($"  ... and {Keys(total - shown)}; --revision {entry.Revision} shows all");
     }
+
+    private static string AuthorOf(HistoryEntry entry) => entry.Author switch
+    {
+        ChangeAuthor.User => "user",
+        ChangeAuthor.NoLogin => "anonymous",
+        ChangeAuthor.Node => "cluster",
+        _ => "unknown",
+    };
+
+    private static string Describe(HistoryRun run, string key, IEnumerable<(string Verb, long Count)> parts) =>
+        FormattableString.Invariant($"{run.Revisions:N0} revisions in {Math.Max(run.Duration.TotalSeconds, 1):N0} s ")
+        + $"of {key}{(run.HasOtherKeys ? " and other keys" : "")}: "
+        + string.Join(", ", parts.Select(part => FormattableString.Invariant($"{part.Count:N0} {part.Verb}")));
+
+    private static string LeaseOf(KeyValue item) =>
+        item.Lease switch { 0 => "no lease or TTL", < 0 => "a TTL", var id => $"lease {id}" };
 
     // A user may be named "(cluster)", and a key "2 keys".
     private static string Quoted(string text) => text.Any(c => char.IsWhiteSpace(c) || c is '(' or '"')
@@ -80,12 +95,21 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
             json.WriteBytes("key", key.Bytes, form);
             if (showsDiff && before is not null) json.WriteBytes("previous", before.Value, form);
             if (showsDiff && after is not null) json.WriteBytes("value", after.Value, form);
+            if (showsDiff && before is { Lease: not 0 }) json.WriteNumber("previousLease", before.Lease);
+            if (showsDiff && after is { Lease: not 0 }) json.WriteNumber("lease", after.Lease);
         });
         if (!showsDiff || JsonOutput.IsRequested(parsed)) return;
         var lines = TextDiff.Of(Value(before), Value(after)) ??
         [
             new(DiffKind.Skipped, $"binary, from {Value(before).Length} to {Value(after).Length} bytes; use --hex"),
         ];
+        if (before is { Lease: not 0 } || after is { Lease: not 0 })
+        {
+            string?[] sides =
+                [before is null ? null : $"had {LeaseOf(before)}", after is null ? null : $"has {LeaseOf(after)}"];
+            lines = [new(DiffKind.Skipped, string.Join(", ", sides.OfType<string>())), .. lines];
+        }
+
         foreach (var (each, text) in lines)
         {
             var sign = each switch { DiffKind.Added => '+', DiffKind.Removed => '-', DiffKind.Same => ' ', _ => '@' };

@@ -38,6 +38,17 @@ public sealed class ArchiveHistorySpec : IDisposable
     }
 
     [Fact]
+    public async Task The_filters_and_the_hint_work_on_an_archive_too()
+    {
+        Extract("0.6.0");
+
+        Assert.Equal("13 11", Revisions(await RunAsync("history config/ --prefix --by root --limit 2")));
+        Assert.Equal(1, (await RunAsync("history config/ --prefix --by nobody")).Code);
+        Assert.Equal(1, (await RunAsync("history config/ --prefix --since 1s")).Code);
+        Assert.Contains("add --prefix", (await RunAsync("history config/")).Error);
+    }
+
+    [Fact]
     public async Task A_missing_segment_is_reported_and_never_passed_over()
     {
         Extract("0.5.0");
