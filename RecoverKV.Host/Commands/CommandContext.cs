@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
 
@@ -57,7 +58,7 @@ internal sealed class CommandContext
         var command = new Command(name, description);
         if (_shared is not null)
         {
-            command.SetAction((parsed, cancellation) => read(parsed)(_shared, cancellation));
+            command.SetAction((parsed, cancellation) => RunAsync(parsed, read(parsed), _shared, cancellation));
             return command;
         }
 
@@ -73,7 +74,7 @@ internal sealed class CommandContext
             var login = user.Read(parsed) with { Space = SpaceOption.Read(parsed) };
             var run = read(parsed);
             await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, cancellation);
-            return await run(client, cancellation);
+            return await RunAsync(parsed, run, client, cancellation);
         });
         return command;
     }
@@ -98,6 +99,13 @@ internal sealed class CommandContext
         if (command.Options.FirstOrDefault(option => option.Name == SpaceOption.Name) is { } space)
             command.Options.Remove(space);
         return command.With(JsonOutput.NewOption());
+    }
+
+    private static async Task<int> RunAsync(
+        ParseResult parsed, StoreCall run, RecoverKvClient client, CancellationToken cancellation)
+    {
+        await LeaseIds.RefuseAmbiguousAsync(LeaseIds.Given(parsed), client, cancellation);
+        return await run(client, cancellation);
     }
 
     private async Task<RecoverKvClient> ConnectAsync(

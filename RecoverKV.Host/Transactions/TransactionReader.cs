@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Shell;
 
 namespace RecoverKV.Host.Transactions;
@@ -26,6 +27,9 @@ internal sealed partial class TransactionReader(
     private static readonly TimeSpan EndOfInputTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TransactionRequests _requests = new(form);
+
+    /// <inheritdoc cref="TransactionRequests.Leases"/>
+    public IReadOnlyList<string> Leases => _requests.Leases;
 
     /// <summary>Reads it.</summary>
     /// <exception cref="UsageException">A line is invalid, the input ends before the last list does (its writer may
@@ -131,6 +135,13 @@ internal sealed partial class TransactionReader(
         };
         var range = KeyRange.Only(new Key(form.Read("the key", key)));
         if (what == ConditionTarget.Value) return new Condition(range, what, how, 0, form.Read("the value", right));
+        if (what == ConditionTarget.Lease)
+        {
+            _requests.Leases.Add(right);
+            return new Condition(range, what, how, LeaseIds.Parse(right)
+                ?? throw new UsageException($"lease: expected {LeaseIds.Spellings}, got \"{right}\""));
+        }
+
         return long.TryParse(right, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? new Condition(range, what, how, number)
             : throw new UsageException($"{target}: expected a decimal integer, got \"{right}\"");

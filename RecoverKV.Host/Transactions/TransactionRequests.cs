@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Transactions;
 
@@ -20,11 +21,15 @@ internal sealed class TransactionRequests
         Spellings.AddTo(_root);
     }
 
+    /// <summary>The lease ids that have been read, as they were written.</summary>
+    public List<string> Leases { get; } = [];
+
     /// <summary>Makes an operation of the words of a request.</summary>
     /// <exception cref="UsageException">They are none.</exception>
     public TransactionOperation Read(IReadOnlyList<string> words)
     {
         var parsed = Cli.Parse(_root, words);
+        Leases.AddRange(LeaseIds.Given(parsed));
         return _requests[parsed.CommandResult.Command](parsed);
     }
 

@@ -1,6 +1,7 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Shell;
 using RecoverKV.Host.Transactions;
 using RecoverKV.Server;
@@ -24,6 +25,7 @@ internal static class TxnCommand
                     lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(FailureText.OneLine(t)) : null,
                     terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
+                await LeaseIds.RefuseAmbiguousAsync(reader.Leases, client, cancellation);
                 if (ChangeSummary.IsDryRun(parsed))
                     return await TransactionDryRun.RunAsync(terminal, parsed, client, transaction, cancellation);
                 var result = await client.TransactAsync(transaction, cancellation);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
 
@@ -168,14 +169,18 @@ internal static class Arguments
     };
 
     /// <summary>The id of a lease; 0 if it is not said.</summary>
-    public static Option<long> Lease(string name, string description) =>
-        Parsed<long>(name, description, "ID", LeaseText, text => text == "0" ? 0 : PositiveOf(text));
+    public static Option<long> Lease(string name, string description) => new LeaseIds.IdOption(name)
+    {
+        Description = description,
+        HelpName = "ID",
+        CustomParser = result => Parse(result, name, LeaseText, text => LeaseOf(text, least: 0)),
+    };
 
     /// <summary>The same as a word of its own.</summary>
-    public static Argument<long> Lease() => new("ID")
+    public static Argument<long> Lease() => new LeaseIds.IdArgument
     {
-        Description = "The lease ID, a decimal number.",
-        CustomParser = result => Parse(result, "ID", LeaseText, PositiveOf),
+        Description = $"The lease ID: {LeaseIds.Spellings}.",
+        CustomParser = result => Parse(result, "ID", LeaseText, text => LeaseOf(text, least: 1)),
     };
 
     /// <summary>A whole number of 64 bits.</summary>
@@ -206,7 +211,9 @@ internal static class Arguments
     private const string DurationExamples = "a duration such as 30, 500ms or 1h30m";
     private const string TimeToLiveText = $"{DurationExamples}, from 0.001 to 9000000000 seconds";
     private const string RevisionText = "a revision (a positive integer)";
-    private const string LeaseText = "a lease ID (a positive decimal integer)";
+    private const string LeaseText = $"a lease ID ({LeaseIds.Spellings})";
+
+    private static long? LeaseOf(string text, long least) => LeaseIds.Parse(text) is { } id && id >= least ? id : null;
 
     private static double? TimeToLiveOf(string text) => Durations.Parse(text, 0.001, 9e9);
 
