@@ -23,22 +23,26 @@ internal sealed record HistoryRun(long Last, int Revisions, TimeSpan Duration, b
     public static async IAsyncEnumerable<HistoryLine> FoldAsync(
         IAsyncEnumerable<HistoryLine> lines, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        // The keys since one last came twice. They outlast a line that ends only for its length.
         var (run, keys) = (new List<HistoryLine>(), new HashSet<Key>());
         await foreach (var line in lines.WithCancellation(cancellation))
         {
             // A load writes each key once, so a key that comes again belongs to an earlier load.
-            var endsLoad = run.Count >= MinRevisions && keys.Count == run.Count && keys.Contains(line.Entry.FirstKey);
-            if (endsLoad || run.Count == MaxRevisions || run is [.., var next] && !Continues(line.Entry, next.Entry))
+            var repeats = keys.Contains(line.Entry.FirstKey);
+            var isLoad = keys.Count >= Math.Max(MinRevisions, run.Count / 2);
+            var ends = repeats && isLoad || run is [.., var next] && !Continues(line.Entry, next.Entry);
+            if (ends || run.Count == MaxRevisions)
             {
-                foreach (var folded in Fold(run, keys.Count)) yield return folded;
-                (run, keys) = ([], []);
+                foreach (var folded in Fold(run)) yield return folded;
+                run = [];
             }
 
+            if (ends || repeats) keys = [];
             run.Add(line);
-            keys.Add(line.Entry.FirstKey);
+            if (keys.Count < MaxRevisions) keys.Add(line.Entry.FirstKey);
         }
 
-        foreach (var folded in Fold(run, keys.Count)) yield return folded;
+        foreach (var folded in Fold(run)) yield return folded;
     }
 
     // Times are whole seconds. A delete is never hidden among puts.
@@ -47,7 +51,7 @@ internal sealed record HistoryRun(long Last, int Revisions, TimeSpan Duration, b
             == (next.Author, next.User, next.Cause, next.Deleted > 0)
         && (next.Time - entry.Time)?.Duration() <= TimeSpan.FromSeconds(1);
 
-    private static List<HistoryLine> Fold(List<HistoryLine> run, int keys)
+    private static List<HistoryLine> Fold(List<HistoryLine> run)
     {
         if (run.Count < MinRevisions) return run;
         var (first, last) = (run[^1].Entry, run[0].Entry);
@@ -58,7 +62,8 @@ internal sealed record HistoryRun(long Last, int Revisions, TimeSpan Duration, b
             Deleted = run.Sum(line => line.Entry.Deleted),
             FirstKey = run.Min(line => line.Entry.FirstKey),
         };
-        var hasOtherKeys = keys > 1 || sum.Created + sum.Changed + sum.Deleted > run.Count;
+        var hasOtherKeys = sum.Created + sum.Changed + sum.Deleted > run.Count
+            || run.Exists(line => line.Entry.FirstKey != sum.FirstKey);
         var rest = new HistoryRun(last.Revision, run.Count, (last.Time - first.Time)!.Value.Duration(), hasOtherKeys);
         return [new(sum, AsyncEnumerable.Empty<KeyChange>(), rest)];
     }

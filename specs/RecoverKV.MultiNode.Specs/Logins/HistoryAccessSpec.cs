@@ -1,4 +1,6 @@
 using RecoverKV.Client;
+using RecoverKV.Specs;
+using RecoverKV.Specs.Host;
 
 namespace RecoverKV.MultiNode.Specs.Logins;
 
@@ -39,6 +41,23 @@ public sealed class HistoryAccessSpec(SecuredCluster secured) : IClassFixture<Se
         await Assert.ThrowsAsync<PermissionDeniedException>(() => client.GetHistoryAsync(new() { Range = range }));
         await Assert.ThrowsAsync<PermissionDeniedException>(() => client.GetChangesAsync(range, 1).AnyAsync().AsTask());
         await Assert.ThrowsAsync<PermissionDeniedException>(() => client.GetRevisionAtAsync(range, default));
+    }
+
+    [Theory]
+    [InlineData("inside", "inside/", true)]
+    [InlineData("outside", "outside", false)]
+    public async Task The_command_suggests_only_a_prefix_that_the_user_may_read(string user, string key, bool suggests)
+    {
+        await SecuredCluster.AddAsync(secured.Root, user);
+        await secured.Root.GrantPermissionAsync(user, PermissionType.Read, KeyRange.Only(user));
+        await secured.Root.PutAsync($"{user}/k", "v");
+        using var terminal = new TestTerminal($"{SecuredCluster.PasswordOf(user)}\n");
+
+        var code = await TestedCli.RunAsync(
+            ["history", key, "-c", secured.Cluster.Endpoints[0], "--user", user, "--password-file", "-"],
+            terminal.Terminal);
+
+        Assert.Equal((1, suggests), (code, terminal.Error.Contains("add --prefix", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -81,6 +81,7 @@ public sealed class HistorySearchSpec
 
     [Theory]
     [InlineData("same keys", "1..50 51..100")]
+    [InlineData("same keys, then one twice", "1..49 50..100")]
     [InlineData("pause", "1..50 51..100")]
     [InlineData("user", "1..50 51..100")]
     [InlineData("delete", "1..99 100")]
@@ -89,6 +90,8 @@ public sealed class HistorySearchSpec
         Assert.Equal(lines, string.Join(' ', await Fold(100, entry => difference switch
         {
             "same keys" => entry with { FirstKey = $"{entry.Revision % 50}" },
+            "same keys, then one twice" =>
+                entry with { FirstKey = entry.Revision > 98 ? "k" : $"{entry.Revision % 49}" },
             "pause" when entry.Revision > 50 => entry with { Time = Start.AddSeconds(2) },
             "user" when entry.Revision > 50 => entry with { User = "bob" },
             "delete" when entry.Revision == 100 => entry with { Created = 0, Deleted = 99 },
@@ -103,6 +106,11 @@ public sealed class HistorySearchSpec
         Assert.Equal(100, await Fold(100, it => it with { Time = Start.AddMinutes(it.Revision) }).CountAsync());
         Assert.Equal(100, await Fold(100, it => it with { Time = null }).CountAsync());
     }
+
+    [Fact]
+    public async Task No_line_spans_two_loads_that_take_several_lines_each() => Assert.Equal(
+        ["200001..300000", "150001..200000", "50001..150000", "1..50000"],
+        await Fold(300_000, it => it with { FirstKey = $"{it.Revision % 150_000}" }).ToListAsync());
 
     [Fact]
     public async Task An_endless_run_has_a_first_line() => Assert.Equal(
