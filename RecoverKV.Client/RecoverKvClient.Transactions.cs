@@ -103,26 +103,31 @@ public sealed partial class RecoverKvClient
     /// <returns>The new value.</returns>
     /// <exception cref="NotANumberException">The value is not a 64-bit integer, or the sum would overflow.</exception>
     public Task<long> IncrementAsync(Key key, long by = 1, CancellationToken cancellationToken = default) =>
-        RunAsync("increment", async () =>
-        {
-            var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
-            var result = await WriteAsync(
-                [new WriteOperation(OperationKind.Increment, key, summand)], returnPrevious: true, cancellationToken)
-                .ConfigureAwait(false);
-            if (!result.Applied)
-                throw new NotANumberException(
-                    "The increment was not applied: the value or the sum is not a 64-bit integer.");
-            if (result.Previous is [var before])
-            {
-                if (before is null) return by;
-                if (long.TryParse(
-                    before.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
-                    return number + by;
-            }
+        RunAsync(
+            "increment", async () => (await AddToCounterAsync(key, by, cancellationToken).ConfigureAwait(false)).Sum);
 
-            throw new OutcomeUnknownException(
-                "The increment was applied, but the node did not return the previous value.");
-        });
+    /// <summary>Like <see cref="IncrementAsync"/>, with the revision of the write.</summary>
+    internal async Task<(long Sum, long Revision)> AddToCounterAsync(
+        Key key, long by, CancellationToken cancellationToken)
+    {
+        var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
+        var result = await WriteAsync(
+            [new WriteOperation(OperationKind.Increment, key, summand)], returnPrevious: true, cancellationToken)
+            .ConfigureAwait(false);
+        if (!result.Applied)
+            throw new NotANumberException(
+                "The increment was not applied: the value or the sum is not a 64-bit integer.");
+        if (result.Previous is [var before])
+        {
+            if (before is null) return (by, result.Revision);
+            if (long.TryParse(
+                before.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+                return (number + by, result.Revision);
+        }
+
+        throw new OutcomeUnknownException(
+            "The increment was applied, but the node did not return the previous value.");
+    }
 
     /// <summary>Numbers a command and sends it until it is answered.</summary>
     private Task<WriteResult> DoAsync(Command command, long deadline, CancellationToken cancellation) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
@@ -52,8 +53,10 @@ internal sealed class CommandContext
     /// <param name="read">Makes of the words what is to be done. What is wrong in them is so told at once, and not
     /// after a search for the store.</param>
     /// <param name="timeout">For how long a call to the store may take, if nobody says.</param>
+    /// <param name="offline">The dry run for when no cluster is named, or it does not respond soon.</param>
     public Command NewCommand(
-        string name, string description, Func<ParseResult, StoreCall> read, double timeout = 10)
+        string name, string description, Func<ParseResult, StoreCall> read, double timeout = 10,
+        Func<ParseResult, Task<int>>? offline = null)
     {
         var command = new Command(name, description);
         if (_shared is not null)
@@ -70,11 +73,14 @@ internal sealed class CommandContext
         var user = new UserArguments(command, Terminal);
         command.SetAction(async (parsed, cancellation) =>
         {
+            var mayBeOffline = offline is not null && ChangeSummary.IsDryRun(parsed);
+            if (mayBeOffline && Contacts.Given(parsed, Contact, tls) is null) return await offline!(parsed);
             // First, because a password on standard input comes before the command's own input.
             var login = user.Read(parsed) with { Space = SpaceOption.Read(parsed) };
             var run = read(parsed);
-            await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, cancellation);
-            return await RunAsync(parsed, run, client, cancellation);
+            await using var client =
+                await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, mayBeOffline, cancellation);
+            return await (client is null ? offline!(parsed) : RunAsync(parsed, run, client, cancellation));
         });
         return command;
     }
@@ -108,8 +114,9 @@ internal sealed class CommandContext
         return await run(client, cancellation);
     }
 
-    private async Task<RecoverKvClient> ConnectAsync(
-        ParseResult parsed, double seconds, TlsArguments tls, UserLogin login, CancellationToken cancellation)
+    private async Task<RecoverKvClient?> ConnectAsync(
+        ParseResult parsed, double seconds, TlsArguments tls, UserLogin login, bool mayBeOffline,
+        CancellationToken cancellation)
     {
         var timeout = TimeSpan.FromSeconds(seconds);
         var zone = parsed.GetValue(Zone);
@@ -123,6 +130,9 @@ internal sealed class CommandContext
             Zone = zone,
         };
         var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
+        if (mayBeOffline)
+            return await WriteCheck.BrieflyAsync(
+                async token => await RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), token));
         var connecting = RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), cancellation);
         if (await Task.WhenAny(connecting, Task.Delay(StartupHint.Delay, CancellationToken.None)) != connecting)
             StartupHint.Show(Terminal, contact, timeout);

@@ -105,7 +105,7 @@ internal static class HelpTopics
         "put" => new(
             """
             Prints the uid of the write (its position in the cluster's log) and, on a line that starts with "old", the
-            previous value if there was one.
+            previous value if there was one. Standard error shows the `revert` that takes the put back.
 
             A put without --ttl, --lease or --keep-lease makes the key permanent. A user who may write the key but not
             read it sees no previous value.
@@ -129,8 +129,7 @@ internal static class HelpTopics
             Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
             code 1 if there was nothing to delete. An empty prefix is refused.
 
-            With --prefix, standard error shows the `revert` that takes the delete back. --dry-run says whether that
-            would be possible.
+            Standard error shows the `revert` that takes the delete back. --dry-run says whether that would be possible.
             """,
             "recoverkv delete greeting",
             "recoverkv delete --prefix sessions/"),
@@ -153,8 +152,10 @@ internal static class HelpTopics
 
             It never overwrites a write that races with it, and skips keys that had or have a lease or TTL. It lists
             the keys that it skips, and exits with code 1 if one of them has changed. See docs/operate/recovery.md.
+
+            On a terminal, it asks before it overwrites or deletes more than 10 keys.
             """,
-            "recoverkv revert config/ --prefix --revision 42",
+            "recoverkv revert config/ --prefix --revision 42..57",
             "recoverkv revert config/ --prefix --to-time 10m --dry-run",
             "recoverkv revert config/app --to-revision 17 --from s3://backups/kv"),
         "scan" => new(
@@ -293,7 +294,7 @@ internal static class HelpTopics
             """
             Writes each record as a separate put, so the import is not atomic, but it can be run again after a failure.
             If a key occurs more than once, the last record wins. Invalid lines are reported and skipped, and the exit
-            code is then 2.
+            code is then 2. Standard error shows the `revert` that takes the load back.
 
             The format, gzip, UTF-16, line endings, the delimiter and a header or title are detected from the first MiB
             and reported on standard error. An ambiguous or foreign input stores nothing, and the message names the

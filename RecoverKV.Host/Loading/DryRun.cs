@@ -7,16 +7,18 @@ using RecoverKV.Server.Common;
 namespace RecoverKV.Host.Loading;
 
 /// <summary>Takes the place of the cluster in <c>load --dry-run</c>. It shows the first records, and refuses those
-/// that a new cluster with the default limits would refuse.</summary>
+/// that the cluster would refuse, or else a new one with the default limits.</summary>
 /// <param name="show">Prints one line.</param>
-internal sealed class DryRun(Action<string> show)
+/// <param name="plan">Checks the records against a cluster; null without one.</param>
+internal sealed class DryRun(Action<string> show, LoadPlan? plan)
 {
-    public static readonly int MaxKeyBytes = SizeLimits.Default.Key;
-    public static readonly int MaxValueBytes = SizeLimits.Default.Value;
-
     private const int ShownRecords = 5;
 
     private long _count;
+
+    public int MaxKeyBytes => plan?.View.MaxKeyBytes ?? SizeLimits.Default.Key;
+
+    public int MaxValueBytes => plan?.View.MaxValueBytes ?? SizeLimits.Default.Value;
 
     /// <exception cref="InvalidRequestException">The record would be refused.</exception>
     public Task PutAsync(Record record)
@@ -26,12 +28,13 @@ internal sealed class DryRun(Action<string> show)
         if (ReservedKeys.Holds(new Key(record.Key)))
             throw new InvalidRequestException("the key is reserved for the gRPC endpoint");
         if (_count++ < ShownRecords) show($"would store {Excerpt.Of(record.Key)} = {Excerpt.Of(record.Value)}");
-        return Task.CompletedTask;
+        return plan?.AddAsync(record) ?? Task.CompletedTask;
     }
 
-    private static void Check(string what, int length, int limit)
+    private void Check(string what, int length, int limit)
     {
         if (length > limit)
-            throw new InvalidRequestException($"the {what} has {length} bytes; limits.{what} is {limit} by default");
+            throw new InvalidRequestException(
+                $"the {what} has {length} bytes; limits.{what} is {limit}{(plan is null ? " by default" : "")}");
     }
 }

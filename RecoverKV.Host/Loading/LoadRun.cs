@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
 using RecoverKV.Server;
@@ -25,10 +26,13 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
     public async Task<int> StoreAsync(Stream stream, Func<Record, Task> put, int keyAndValueBytes) =>
         Report(await RunAsync(stream, put, keyAndValueBytes), dryRun: false);
 
-    /// <summary>As <see cref="StoreAsync"/>, without a cluster.</summary>
-    public async Task<int> CheckAsync(Stream stream) => Report(
-        await RunAsync(stream, new DryRun(_progress.WriteLine).PutAsync, DryRun.MaxKeyBytes + DryRun.MaxValueBytes),
-        dryRun: true);
+    /// <summary>As <see cref="StoreAsync"/>, without storing anything.</summary>
+    public async Task<int> CheckAsync(Stream stream, LoadPlan? plan)
+    {
+        var dry = new DryRun(_progress.WriteLine, plan);
+        var bytes = (int)Math.Min((long)dry.MaxKeyBytes + dry.MaxValueBytes, ClientLimits.FrameBytesMost);
+        return Report(await RunAsync(stream, dry.PutAsync, bytes), dryRun: true);
+    }
 
     private async Task<LoadResult> RunAsync(Stream stream, Func<Record, Task> put, int keyAndValueBytes)
     {
@@ -85,7 +89,8 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
             var where = result.FailedLine > 0 ? $"line {result.FailedLine}: " : "";
             var again = failure is UsageException ? "" : " and can be run again";
             terminal.Error.WriteLine(
-                $"recoverkv: {where}{Failures.Describe(failure).TrimEnd('.')}; the load stopped{again}");
+                $"recoverkv: {where}{Failures.Describe(failure).TrimEnd('.')}; the load "
+                + (dryRun ? "would stop" : $"stopped{again}"));
         }
 
         terminal.Out.WriteLine(json

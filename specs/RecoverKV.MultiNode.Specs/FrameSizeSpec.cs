@@ -19,9 +19,9 @@ public sealed class FrameSizeSpec : IDisposable
         var value = new string('v', 23 * 1024);
         var lines = string.Concat(Enumerable.Range(0, 60).Select(i => $"k{i}\t{value}\n"));
 
-        Assert.Equal((0, "loaded 60, bad 0\n", ""), await up.RunAsync(["load", "-"], lines));
+        AssertLoaded(60, await up.RunAsync(["load", "-"], lines));
         // Once more: now the answers carry what was replaced.
-        Assert.Equal((0, "loaded 60, bad 0\n", ""), await up.RunAsync(["load", "-"], lines));
+        AssertLoaded(60, await up.RunAsync(["load", "-"], lines));
         Assert.Equal((0, value + "\n", ""), await up.RunAsync(["get", "k7"]));
         var (code, dump, _) = await up.RunAsync(["dump"]);
         Assert.Equal((0, 60), (code, dump.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length));
@@ -35,13 +35,18 @@ public sealed class FrameSizeSpec : IDisposable
         await using var up = await RunningUp.StartWithSettingsAsync(
             _folder.Path, "frame-size=16MiB", "limits.value=6MiB");
         var value = new string('v', 6 * 1024 * 1024);
-        for (var i = 0; i < 2; i++)
-            Assert.Equal((0, "loaded 1, bad 0\n", ""), await up.RunAsync(["load", "-"], $"large\t{value}\n"));
+        for (var i = 0; i < 2; i++) AssertLoaded(1, await up.RunAsync(["load", "-"], $"large\t{value}\n"));
 
         Assert.Equal((0, value + "\n", ""), await up.RunAsync(["get", "large"]));
         var (code, _, error) = await up.RunAsync(["load", "-"], $"large\t{value}v\n");
         Assert.Equal(
             (2, $"line 1: The value has {value.Length + 1} bytes; at most {value.Length} are allowed.\n"),
             (code, error));
+    }
+
+    private static void AssertLoaded(int keys, (int Code, string Output, string Error) run)
+    {
+        Assert.Equal((0, $"loaded {keys}, bad 0\n"), (run.Code, run.Output));
+        Assert.Matches(@"\Ato take this back .*\n\z", run.Error);
     }
 }

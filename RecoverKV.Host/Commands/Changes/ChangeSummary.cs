@@ -20,7 +20,8 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
     /// <summary>Until when the removed data can be brought back; null if it cannot.</summary>
     public DateTimeOffset? KeptUntil { get; init; }
 
-    /// <summary>How it can be undone, or why not, if <see cref="KeptUntil"/> does not say enough.</summary>
+    /// <summary>How it can be undone, or why not, if <see cref="KeptUntil"/> does not say enough. It is empty if
+    /// the command says that afterwards.</summary>
     public string? Undo { get; init; }
 
     /// <summary>The command's own lines.</summary>
@@ -70,8 +71,8 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
         foreach (var store in Evicted ?? [])
             yield return $"  evicts   {FailureText.OneLine($"{SummaryStore.Of(store)}")}";
         foreach (var (label, text) in Details) yield return $"  {label,-8} {text}";
-        if (Undo is not null) yield return $"  undo     {Undo}";
-        else if (Removed is not null)
+        if (Undo is [_, ..]) yield return $"  undo     {Undo}";
+        else if (Undo is null && Removed is not null)
             yield return $"  undo     {(KeptUntil is { } until ? $"possible until {Show(until)}" : "not possible")}";
     }
 

@@ -23,7 +23,8 @@ internal static class KeyRemoval
             // "delete" alone is the deletion of a whole space.
             var action = parsed.CommandResult.Command.Name is not "delete" and var name ? name : "delete-keys";
             var summary = new ChangeSummary(action, client.Space, removed);
-            return (addUndo is null ? summary : await addUndo(summary)).Announce(terminal, parsed);
+            if (addUndo is not null) summary = isDryRun ? await addUndo(summary) : summary with { Undo = "" };
+            return summary.Announce(terminal, parsed);
         }
         catch (PermissionDeniedException) when (!isDryRun)
         {

@@ -15,33 +15,46 @@ internal static class TransactionDryRun
         // The nodes check the permissions and limits of a branch that is not taken.
         foreach (var branch in new[] { transaction.Then, transaction.Else })
             await client.TransactAsync(new Transaction([], [], branch), cancellation);
-        var result = await client.TransactAsync(
-            new Transaction(transaction.Conditions, Counts(transaction.Then), Counts(transaction.Else)), cancellation);
+        var result = await client.TransactAsync(new Transaction(transaction.Conditions, [], []), cancellation);
         if (result.IsOmitted) throw new CommandFailedException("the response was lost; repeat the dry run");
         var taken = result.Succeeded ? transaction.Then : transaction.Else;
         var puts = taken.OfType<TransactionOperation.Put>().ToList();
-        new ChangeSummary("txn", client.Space, null)
+        var (edit, deletes) = (default(KeyEdit), new List<(KeyRange Range, long? Count)>());
+        foreach (var delete in taken.OfType<TransactionOperation.Delete>())
+        {
+            var before = edit.Size.Keys;
+            edit = await edit.PlanAsync(client, delete.Range, null, isLeased: false, cancellation);
+            deletes.Add((delete.Range, edit.IsUnreadable ? null : edit.Size.Keys - before));
+        }
+
+        foreach (var put in puts)
+        {
+            var isLeased = put.Lease != 0 || put.TimeToLive > 0;
+            edit = await edit.PlanAsync(client, KeyRange.Only(put.Key), put.Value.Length, isLeased, cancellation);
+        }
+
+        var summary = new ChangeSummary("txn", client.Space, null)
         {
             Details =
             [
                 ("result", result.Succeeded ? "SUCCESS" : "FAILURE"),
                 .. puts.Select(put => ("puts", KeyText.Of(put.Key))),
-                .. taken.OfType<TransactionOperation.Delete>().Zip(result.Outcomes, (delete, found) =>
-                    ("removes", $"{KeyText.Of(delete.Range)}: {found.Count} found")),
+                .. deletes.Select(delete => ("removes",
+                    $"{KeyText.Of(delete.Range)}: {(delete.Count is { } count ? $"{count} found" : "not counted")}")),
             ],
             WriteDetails = json =>
             {
                 json.WriteBoolean("succeeded", result.Succeeded);
                 json.WriteNumber("puts", puts.Count);
-                json.WriteObjects("deletes", result.Outcomes, found => json.WriteNumber("count", found.Count));
+                json.WriteObjects("deletes", deletes, delete =>
+                {
+                    if (delete.Count is { } count) json.WriteNumber("count", count);
+                    else json.WriteNull("count");
+                });
             },
-        }.Announce(terminal, parsed);
+        };
+        if (edit.Key is not null) summary = (await UndoVerdict.OfAsync(client, edit, cancellation)).AddTo(summary);
+        summary.Announce(terminal, parsed);
         return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
     }
-
-    private static TransactionOperation[] Counts(IEnumerable<TransactionOperation> branch) =>
-    [
-        .. branch.OfType<TransactionOperation.Delete>()
-            .Select(delete => Operation.Read(new() { Range = delete.Range, CountOnly = true })),
-    ];
 }

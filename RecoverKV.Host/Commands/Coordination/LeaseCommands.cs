@@ -45,13 +45,15 @@ internal static class LeaseCommands
             async (parsed, client, cancellation) =>
             {
                 LeaseState? state = null;
-                if (!await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, CountAsync, cancellation))
+                if (!await KeyRemoval.AnnounceAsync(
+                    context.Terminal, parsed, client, CountAsync, cancellation, CheckAsync))
                     return state is null ? Absent(context.Terminal, parsed.GetValue(id)) : ExitCode.Done;
                 try
                 {
                     await client.RevokeLeaseAsync(parsed.GetValue(id), cancellation);
                     JsonOutput.Print(
                         context.Terminal, parsed, null, json => json.WriteNumber("lease", parsed.GetValue(id)));
+                    UndoHint.Refuse(context.Terminal, "this", UndoVerdict.Leased);
                     return ExitCode.Done;
                 }
                 catch (LeaseUnknownException)
@@ -64,6 +66,25 @@ internal static class LeaseCommands
                     state = await client.GetLeaseAsync(parsed.GetValue(id), cancellation);
                     var more = state is { MoreKeys: true } ? "and more, " : "";
                     return (state?.Keys.Count ?? 0, $"{more}with the lease {parsed.GetValue(id)}");
+                }
+
+                async Task<ChangeSummary> CheckAsync(ChangeSummary summary)
+                {
+                    if (state is not { Keys: [var first, ..] }) return summary;
+                    try
+                    {
+                        // A put with the lease needs the same permissions. Its branch is checked, but never taken.
+                        var put = new TransactionOperation.Put(first, default, state.Lease);
+                        await client.TransactAsync(new Transaction([], [], [put]), cancellation);
+                    }
+                    catch (StoreFullException)
+                    {
+                        // Unlike that put, a revocation needs no space.
+                        foreach (var key in state.Keys)
+                            await WriteCheck.RequireAsync(client, KeyRange.Only(key), cancellation);
+                    }
+
+                    return UndoVerdict.Leased.AddTo(summary);
                 }
             });
         return command.With(id, ChangeSummary.NewOption());

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.CommandLine.Invocation;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Loading;
+using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
 
@@ -19,7 +20,9 @@ internal static class LoadCommand
             else if (!File.Exists(name)) result.AddError($"cannot read {name}: no such file");
         });
         var dryRun = Arguments.Flag(
-            "--dry-run", "Check the input and show its first records. Store nothing, and do not connect.");
+            "--dry-run",
+            "Check the input and show its first records, but store nothing. If a cluster is named and responds, also "
+            + "check permissions, space and undo.");
         var json = Arguments.Flag("--json", "Print the result as JSON.");
         LoadOptions options = null!;
         LoadRun NewRun(ParseResult parsed) =>
@@ -30,28 +33,58 @@ internal static class LoadCommand
             parsed =>
             {
                 var run = NewRun(parsed);
-                return async (client, _) =>
+                return async (client, cancellation) =>
                 {
+                    if (parsed.GetValue(dryRun))
+                    {
+                        var plan = await WriteCheck.BrieflyAsync(token => LoadPlan.StartAsync(client, token));
+                        return await CheckAsync(parsed, plan, cancellation);
+                    }
+
                     await using var input = Open(context, parsed.GetRequiredValue(file));
-                    return await run.StoreAsync(
-                        input,
-                        record => client.PutAsync(
-                            new Key(record.Key), record.Value, returnPrevious: false, CancellationToken.None),
-                        client.MaxKeyAndValueBytes);
+                    return await StoreAsync(context, parsed, client, run, input);
                 };
             },
             // Long enough for a load to continue after an outage of all nodes.
-            timeout: 60);
-        var connectAndLoad = (AsynchronousCommandLineAction)command.Action!;
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            if (!parsed.GetValue(dryRun)) return await connectAndLoad.InvokeAsync(parsed, cancellation);
-            await using var input = Open(context, parsed.GetRequiredValue(file));
-            return await NewRun(parsed).CheckAsync(input);
-        });
+            timeout: 60, offline: parsed => CheckAsync(parsed, null, CancellationToken.None));
         command.Add(file);
         options = new LoadOptions(command);
         return command.With(dryRun, json);
+
+        async Task<int> CheckAsync(ParseResult parsed, LoadPlan? plan, CancellationToken cancellation)
+        {
+            await using var input = Open(context, parsed.GetRequiredValue(file));
+            var code = await NewRun(parsed).CheckAsync(input, plan);
+            if (plan is null)
+                context.Terminal.Error.WriteLine(
+                    "permissions, space and undo were not checked, because no cluster was named or it did not respond");
+            else if (code is ExitCode.Done or ExitCode.Usage) await plan.PrintUndoAsync(context.Terminal, cancellation);
+            return code;
+        }
+    }
+
+    private static async Task<int> StoreAsync(
+        CommandContext context, ParseResult parsed, RecoverKvClient client, LoadRun run, Stream input)
+    {
+        var (gate, edit) = (new Lock(), new KeyEdit { Started = DateTimeOffset.UtcNow });
+        var code = await run.StoreAsync(input, PutAsync, client.MaxKeyAndValueBytes);
+        await UndoHint.PrintAsync(context, parsed, client, edit);
+        return code;
+
+        async Task PutAsync(Record record)
+        {
+            var key = new Key(record.Key);
+            try
+            {
+                var result = await client.PutAsync(key, record.Value, returnPrevious: false, CancellationToken.None);
+                lock (gate) edit = edit.Including(key).At(result.Revision);
+            }
+            catch (OutcomeUnknownException)
+            {
+                lock (gate) edit = edit.Including(key) with { IsUncertain = true };
+                throw;
+            }
+        }
     }
 
     private static Stream Open(CommandContext context, string name)

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
@@ -8,11 +10,19 @@ using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
 
-/// <summary><c>revert KEY [--prefix] --revision N|--to-revision N|--to-time TIME [--from URL]</c></summary>
+/// <summary><c>revert KEY [--prefix] --revision N[..M]|--to-revision N|--to-time TIME [--from URL]</c></summary>
 internal sealed class RevertCommand
 {
-    private readonly Option<long> _revision =
-        Arguments.Revision("Take back what this revision did. Keys that have changed since are left alone.");
+    // A plan that overwrites or deletes more keys than this needs a confirmation.
+    private const int FewKeys = 10;
+
+    private readonly Option<RevertTarget?> _revision = new("--revision")
+    {
+        Description = "Take back what this revision did, or the revisions N to M. Keys that have changed since are "
+            + "left alone.",
+        HelpName = "N[..M]",
+        CustomParser = ParseRevisions,
+    };
 
     private readonly Option<long> _toRevision =
         Arguments.Revision("--to-revision", "Return the keys to their state at this revision.");
@@ -22,7 +32,7 @@ internal sealed class RevertCommand
         "Return the keys to their state at this time, such as 2026-03-01T14:30:00Z, or this long ago, such as 10m.");
 
     private readonly Option<bool> _yes =
-        Arguments.Flag("--yes", "Allow an empty prefix, and do not ask before using another cluster's archive.");
+        Arguments.Flag("--yes", "Allow an empty prefix, and do not ask for confirmation.");
 
     private readonly CommandContext _context;
     private readonly Command _command;
@@ -44,6 +54,17 @@ internal sealed class RevertCommand
 
     public static Command Create(CommandContext context) => new RevertCommand(context)._command;
 
+    private static RevertTarget? ParseRevisions(ArgumentResult result)
+    {
+        var text = result.Tokens is [var token] ? token.Value : "";
+        var parts = text.Split("..", 2);
+        if (long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first) && first > 0
+            && long.TryParse(parts[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var last) && last >= first)
+            return RevertTarget.Undo(first, last);
+        result.AddError($"--revision: expected a revision (a positive integer) or FIRST..LAST, got \"{text}\"");
+        return null;
+    }
+
     private RevertTarget TargetOf(ParseResult parsed)
     {
         // It usually is a variable that is not set.
@@ -51,12 +72,14 @@ internal sealed class RevertCommand
             throw new UsageException("an empty prefix selects all keys; add --yes if you mean that");
         var target = (parsed.GetValue(_revision), parsed.GetValue(_toRevision), parsed.GetValue(_toTime)) switch
         {
-            (not 0 and var revision, 0, null) => RevertTarget.Undo(revision),
-            (0, not 0 and var revision, null) => RevertTarget.ToRevision(revision),
-            (0, 0, { } time) => RevertTarget.ToTime(PastedTime.Parse(time, DateTimeOffset.UtcNow, _toTime.Name)),
+            ({ } revisions, 0, null) => revisions,
+            (null, not 0 and var revision, null) => RevertTarget.ToRevision(revision),
+            (null, 0, { } time) => RevertTarget.ToTime(PastedTime.Parse(time, DateTimeOffset.UtcNow, _toTime.Name)),
             _ => throw new UsageException(
                 "specify exactly one of --revision, --to-revision and --to-time; `history` lists the revisions"),
         };
+        if (target.Last > target.Revision && _keys.Url(parsed) is not null)
+            throw new UsageException("with --from, --revision takes only one revision; use --to-revision");
         var own = Path.GetDirectoryName(Shell.History.DefaultFile);
         return target with { ResumeDirectory = Path.IsPathRooted(own) ? Path.Combine(own, "reverts") : null };
     }
@@ -82,20 +105,42 @@ internal sealed class RevertCommand
             using var plan = await PlanAsync(archive);
             progress.Clear();
             if (target.IsUndo && plan.Counts == default && !plan.IsResumed && !(archive?.HasFoundChanges
-                ?? await client.GetChangesAsync(range, plan.Revision, cancellation).AnyAsync(cancellation)))
+                ?? await client.History.ChangesAsync(range, plan.Revision - 1, target.Last, true, cancellation)
+                    .AnyAsync(cancellation)))
             {
+                var what = target.Last > plan.Revision ? $"revisions {plan.Revision}.." : "revision ";
                 progress.Report(
-                    $"revision {plan.Revision} changed no key {(_keys.IsPrefix(parsed) ? "with the prefix" : "named")} "
+                    $"{what}{target.Last} changed no key {(_keys.IsPrefix(parsed) ? "with the prefix" : "named")} "
                     + $"{_keys.Key.Name(parsed)}; see `history`");
                 return ExitCode.Negative;
             }
 
-            var text = new RevertText(Terminal, parsed, _keys.Key.FormOf(parsed), plan, target.Time is not null);
-            if (!text.Announce(client.Space, cluster, source, target.IsUndo, _keys.Url(parsed)))
-                return CodeOf(parsed, plan.Counts);
-            if (source != cluster && !parsed.GetValue(_yes))
-                await Confirmation.AskAsync(Terminal, "Revert with another cluster's data?", cancellation);
-            return await CommitAsync(parsed, plan, text, cancellation);
+            var edit = new KeyEdit(_keys.Key.KeyOf(parsed), _keys.IsPrefix(parsed)) { Size = plan.Size };
+            var text = new RevertText(Terminal, parsed, _keys.Key.FormOf(parsed), plan, target);
+            var question = parsed.GetValue(_yes) || !Confirmation.IsPossible(Terminal) ? null
+                : source != cluster ? "Revert with another cluster's data?"
+                : plan.Size.Replaced > FewKeys ? $"Overwrite or delete {HistoryText.Keys(plan.Size.Replaced)}?"
+                : null;
+            var summary = text.Summary(client.Space, cluster, source, _keys.Url(parsed), question is not null);
+            // The quota counts a write with its whole size, even if it replaces as much.
+            var shortage = WriteCheck.Shortage(
+                plan.IsAtomic ? plan.Size.NewBytes : plan.Size.Growth,
+                await WriteCheck.RequireAsync(client, range, cancellation));
+            if (shortage is not null && ChangeSummary.IsDryRun(parsed)) throw new StoreFullException(shortage);
+            if (shortage is not null) summary = summary with { Warnings = [.. summary.Warnings, shortage] };
+            if (!(await UndoVerdict.OfAsync(client, edit, cancellation)).AddTo(summary).Announce(Terminal, parsed))
+                return Finish(parsed, target, plan.Counts);
+            if (question is not null) await Confirmation.AskAsync(Terminal, question, cancellation);
+            edit = edit with { Started = DateTimeOffset.UtcNow };
+            var code = await CommitAsync(parsed, target, plan, text, cancellation);
+            await UndoHint.PrintAsync(_context, parsed, client, edit with
+            {
+                First = plan.Progress.FirstRevision,
+                Last = plan.Progress.LastRevision,
+                Revisions = plan.Run!.Revisions,
+                IsUncertain = plan.Run.IsUncertain,
+            });
+            return code;
         }
 
         async Task<RevertPlan> PlanAsync(ArchiveHistory? archive)
@@ -112,15 +157,16 @@ internal sealed class RevertCommand
     }
 
     private async Task<int> CommitAsync(
-        ParseResult parsed, RevertPlan plan, RevertText text, CancellationToken cancellation)
+        ParseResult parsed, RevertTarget target, RevertPlan plan, RevertText text, CancellationToken cancellation)
     {
         var total = plan.Counts.Restored + plan.Counts.Deleted;
         RevertResult result;
         try
         {
-            result = await LoadProgress.ShowAsync(
+            var commit = LoadProgress.ShowAsync(
                 Terminal, total, Done, Done,
                 () => InterruptSource.RunAsync("the revert is incomplete", plan.CommitAsync, cancellation));
+            result = await (plan.IsAtomic ? commit.OrHistoryAsync() : commit);
         }
         catch (Exception e) when (!plan.IsAtomic && e is RecoverKvException or CommandFailedException)
         {
@@ -132,21 +178,17 @@ internal sealed class RevertCommand
         }
 
         text.Print(result);
-        if (result.LastRevision > 0)
-        {
-            var (what, target) = result.FirstRevision == result.LastRevision
-                ? ("this run", $"--revision {result.LastRevision}")
-                : ("this run and all later changes of the range", $"--to-revision {result.FirstRevision - 1}");
-            var line = RevertLine.Of(_context, parsed, _keys.Key.KeyOf(parsed), _keys.IsPrefix(parsed), target);
-            Terminal.Error.WriteLine($"to take back {what}: {line}");
-        }
-
-        return CodeOf(parsed, result.Counts);
+        return Finish(parsed, target, result.Counts);
 
         long Done() => plan.Progress.Counts.Restored + plan.Progress.Counts.Deleted;
     }
 
-    // A prefix often has locks or registrations, which their owners renew.
-    private int CodeOf(ParseResult parsed, RevertCounts counts) =>
-        counts.Changed > 0 || counts.Leased > 0 && !_keys.IsPrefix(parsed) ? ExitCode.Negative : ExitCode.Done;
+    private int Finish(ParseResult parsed, RevertTarget target, RevertCounts counts)
+    {
+        if (counts.Changed > 0 && target.IsUndo)
+            Terminal.Error.WriteLine(
+                $"{Failures.Prefix}to take back the later changes too, use --to-revision {target.Revision - 1}");
+        // A prefix often has locks or registrations, which their owners renew.
+        return counts.Changed > 0 || counts.Leased > 0 && !_keys.IsPrefix(parsed) ? ExitCode.Negative : ExitCode.Done;
+    }
 }

@@ -6,30 +6,31 @@ using RecoverKV.Host.Commands.Changes;
 namespace RecoverKV.Host.Commands.KeyHistory;
 
 /// <summary>Prints the plan and the result of a revert.</summary>
-internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm form, RevertPlan plan, bool hasTime)
+internal sealed class RevertText(
+    Terminal terminal, ParseResult parsed, ByteForm form, RevertPlan plan, RevertTarget target)
 {
     private const int PreviewedWrites = 20;
 
     /// <summary>What completes an interrupted run. A time such as 10m means another revision by then.</summary>
-    public string Again => $"the same command{(hasTime ? $" with --to-revision {plan.Revision} for --to-time" : "")}";
+    public string Again =>
+        $"the same command{(target.Time is null ? "" : $" with --to-revision {plan.Revision} for --to-time")}";
 
     private IEnumerable<RevertStep> Skipped =>
         plan.Counts is { Changed: 0, Leased: 0 } ? [] : plan.Steps.Where(step => !step.IsWrite);
 
-    /// <summary>Prints the summary, and returns whether the command is to go on.</summary>
-    public bool Announce(string space, Guid cluster, Guid source, bool isUndo, string? url)
+    /// <summary>The summary. It has a sample of the plan in a dry run, and if a question follows.</summary>
+    public ChangeSummary Summary(string space, Guid cluster, Guid source, string? url, bool asks)
     {
-        var (counts, point) = (plan.Counts, $"{(isUndo ? "before" : "at")} revision {plan.Revision}");
+        var (counts, point) = (plan.Counts, $"{(target.IsUndo ? "before" : "at")} revision {plan.Revision}");
         var origin = plan.IsResumed ? "the plan of an interrupted run" : url ?? "the key history";
         return new ChangeSummary(
             "revert", space, counts.Deleted > 0 ? new(space, cluster, counts.Deleted, $"absent {point}") : null,
             new(space, source, counts.Restored, $"{point}, from {origin}"))
         {
-            Details = Details(),
-            Undo = "with another `revert`",
+            Details = Details(asks),
             Warnings = source == cluster ? [] : [$"the archive is of the cluster {source}, not of this one, {cluster}"],
             WriteDetails = json => Write(json, counts, plan.IsAtomic, Skipped),
-        }.Announce(terminal, parsed);
+        };
     }
 
     public void Print(RevertResult result)
@@ -47,7 +48,7 @@ internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm
         });
     }
 
-    private IEnumerable<(string, string)> Details()
+    private IEnumerable<(string, string)> Details(bool asks)
     {
         var writes = plan.Counts.Restored + plan.Counts.Deleted;
         yield return ("writes", writes == 0 ? "nothing"
@@ -55,11 +56,12 @@ internal sealed class RevertText(Terminal terminal, ParseResult parsed, ByteForm
             : $"several transactions, so it is not atomic; {Again} completes an interrupted run");
         if (plan.IsResumed)
             yield return ("keeps", "all writes since the interrupted run began; the run after this one plans anew");
-        if (!ChangeSummary.IsDryRun(parsed)) yield break;
+        var isDryRun = ChangeSummary.IsDryRun(parsed);
+        if (!isDryRun && !asks) yield break;
         foreach (var step in plan.Steps.Where(step => step.IsWrite).Take(PreviewedWrites))
             yield return (step.Action == RevertAction.Delete ? "deletes" : "puts", HistoryText.Show(step.Key, form));
         if (writes > PreviewedWrites) yield return ("", $"... and {HistoryText.Keys(writes - PreviewedWrites)}");
-        foreach (var step in Skipped) yield return ("skips", Describe(step));
+        foreach (var step in isDryRun ? Skipped : []) yield return ("skips", Describe(step));
     }
 
     private string Describe(RevertStep step) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
@@ -18,7 +19,7 @@ internal static class CasCommand
                 return async (client, cancellation) =>
                 {
                     var result = await client.CompareAndSetAsync(
-                        key, value, expected, returnPrevious: true, cancellation);
+                        key, value, expected, returnPrevious: true, cancellation).OrHistoryAsync();
                     JsonOutput.Print(context.Terminal, parsed, result.Applied ? $"uid {result.Uid}" : null, json =>
                     {
                         json.WriteBoolean("succeeded", result.Applied);
@@ -26,7 +27,12 @@ internal static class CasCommand
                         else if (result.PreviousOmitted) json.WriteBoolean("omitted", true);
                         else if (result.Previous is [{ } current, ..]) json.WriteNumber("currentUid", current.Uid);
                     });
-                    if (result.Applied) return ExitCode.Done;
+                    if (result.Applied)
+                    {
+                        await UndoHint.PrintAsync(context, parsed, client, new KeyEdit(key).At(result.Revision));
+                        return ExitCode.Done;
+                    }
+
                     var now = result.PreviousOmitted ? "has a different uid"
                         : result.Previous is [{ } version, ..] ? $"has uid {version.Uid}" : "is absent";
                     context.Terminal.Error.WriteLine($"recoverkv: condition failed: the key {now}");

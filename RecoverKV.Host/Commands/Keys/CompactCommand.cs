@@ -21,15 +21,33 @@ internal static class CompactCommand
                     context.Terminal, parsed, null, json => json.WriteNumber("revision", parsed.GetValue(revision)));
                 return ExitCode.Done;
 
-                // The read fails, as the compaction would, if the revision is in the future or is gone.
                 async Task<(long?, string)> DescribeAsync()
                 {
                     var at = parsed.GetValue(revision);
-                    var query = new RangeQuery { Range = KeyRange.Only("any"), Revision = at, CountOnly = true };
-                    await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation);
+                    if (ChangeSummary.IsDryRun(parsed)) await CheckAsync(client, at, cancellation);
                     return (0, $"only the key history before revision {at}");
                 }
             });
         return command.With(revision, ChangeSummary.NewOption(), JsonOutput.NewOption());
+    }
+
+    // Fails as the compaction would. A revision that is only in the history files can still be compacted.
+    private static async Task CheckAsync(RecoverKvClient client, long at, CancellationToken cancellation)
+    {
+        await AccessDryRun.RequireRootAsync(client, "compact the key history", cancellation);
+        try
+        {
+            var (_, _, newest, oldest, _) = await client.History.WindowAsync(KeyRange.All, cancellation);
+            if (at > newest)
+                throw new RevisionUnknownException($"Revision {at} does not exist yet; the newest is {newest}.");
+            if (at <= oldest && oldest > 1)
+                throw new CompactedException($"The key history is already compacted up to revision {oldest}.", oldest);
+        }
+        catch (NotDoneException e) when (e.IsUnsupported)
+        {
+            // A node of 0.5.0 has no such files, so a read at the revision fails in the same cases.
+            var query = new RangeQuery { Range = KeyRange.All, Revision = at, CountOnly = true };
+            await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation);
+        }
     }
 }

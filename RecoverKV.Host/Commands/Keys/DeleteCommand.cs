@@ -2,7 +2,6 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
-using RecoverKV.Host.Commands.KeyHistory;
 
 namespace RecoverKV.Host.Commands;
 
@@ -19,28 +18,61 @@ internal static class DeleteCommand
             var key = words.KeyOf(parsed);
             return async (client, cancellation) =>
             {
-                var (isPrefix, count) = (parsed.GetValue(prefix), 0L);
-                var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Only(key);
-                if ((isPrefix || ChangeSummary.IsDryRun(parsed))
-                    && !await KeyRemoval.AnnounceAsync(
-                        context.Terminal, parsed, client, CountAsync, cancellation,
-                        summary => DeleteUndo.AddAsync(summary, parsed, client, range, cancellation)))
-                    return count > 0 ? ExitCode.Done : ExitCode.Negative;
-                var isDone = isPrefix
-                    ? await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation, UndoOf)
-                    : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
-                if (isDone) return ExitCode.Done;
-                context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
-                return ExitCode.Negative;
+                var edit = new KeyEdit(key, parsed.GetValue(prefix));
+                var (range, isDryRun) = (edit.Range, ChangeSummary.IsDryRun(parsed));
+                long? count = null;
+                if (isDryRun) await WriteCheck.RequireAsync(client, range, cancellation);
+                if ((edit.IsPrefix || isDryRun) && !await KeyRemoval.AnnounceAsync(
+                    context.Terminal, parsed, client, CountAsync, cancellation, AddUndoAsync))
+                    return count == 0 ? ExitCode.Negative : ExitCode.Done;
+                var deleting = edit.IsPrefix
+                    ? DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation)
+                    : DeleteKeyAsync();
+                if (await deleting.OrHistoryAsync() is not { } revision)
+                {
+                    context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
+                    return ExitCode.Negative;
+                }
 
-                string UndoOf(long revision) =>
-                    RevertLine.Of(context, parsed, key, isPrefix: true, $"--revision {revision}");
+                await UndoHint.PrintAsync(
+                    context, parsed, client, revision > 0 ? edit.At(revision) : edit with { IsUncertain = true });
+                return ExitCode.Done;
+
+                async Task<long?> DeleteKeyAsync()
+                {
+                    try
+                    {
+                        var result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
+                        return Print(context.Terminal, parsed, result, words.FormOf(parsed));
+                    }
+                    catch (PermissionDeniedException)
+                    {
+                        // The user may be allowed to write the key, but not to read it.
+                        edit = edit with { IsUnreadable = true };
+                        return await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation);
+                    }
+                }
 
                 async Task<(long?, string)> CountAsync()
                 {
                     var query = new RangeQuery { Range = range, CountOnly = true };
-                    count = (await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation)).Count;
-                    return (count, $"{(isPrefix ? "with the prefix" : "named")} {words.Name(parsed)}");
+                    try
+                    {
+                        count = (await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation)).Count;
+                    }
+                    catch (PermissionDeniedException) when (isDryRun)
+                    {
+                        // The user may write the keys, so the real run would succeed.
+                        edit = edit with { IsUnreadable = true };
+                    }
+
+                    return (count, $"{(edit.IsPrefix ? "with the prefix" : "named")} {words.Name(parsed)}");
+                }
+
+                async Task<ChangeSummary> AddUndoAsync(ChangeSummary summary)
+                {
+                    var plan = count > 0 ? await edit.PlanAsync(client, range, null, false, cancellation) : edit;
+                    return (await UndoVerdict.OfAsync(client, plan, cancellation)).AddTo(summary);
                 }
             };
         });
@@ -49,34 +81,22 @@ internal static class DeleteCommand
         return command.With(prefix, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 
-    private static async Task<bool> DeleteAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key key, ByteForm form,
-        CancellationToken cancellation)
+    // Returns the revision, or null if the key was absent. It is 0 if that is unknown, because the revision may then be
+    // that of another write.
+    private static long? Print(Terminal terminal, ParseResult parsed, WriteResult result, ByteForm form)
     {
-        WriteResult result;
-        try
-        {
-            result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
-        }
-        catch (PermissionDeniedException)
-        {
-            // The user may be allowed to write the key, but not to read it.
-            return await DeleteRangeAsync(terminal, parsed, client, KeyRange.Only(key), cancellation);
-        }
-
-        if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return false;
+        if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return null;
         if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(terminal, result, form, isDelete: true);
         else VersionOutput.WriteWritten(terminal, result, form);
-        return true;
+        return result.PreviousOmitted ? 0 : result.Revision;
     }
 
-    private static async Task<bool> DeleteRangeAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation,
-        Func<long, string>? undoOf = null)
+    private static async Task<long?> DeleteRangeAsync(
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation)
     {
         var result = await client.Transaction().Then(Operation.Delete(range)).CommitAsync(cancellation);
         long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
-        if (count == 0) return false;
+        if (count == 0) return null;
         if (count is null)
             terminal.Error.WriteLine(
                 "recoverkv: the keys were deleted, but their number is unknown because the original response was lost");
@@ -86,11 +106,6 @@ internal static class DeleteCommand
             json.WritePosition(result.Uid, result.Revision);
             if (result.IsOmitted) json.WriteBoolean("omitted", true);
         });
-        // If nothing was deleted, the revision is that of another write.
-        if (undoOf is not null)
-            terminal.Error.WriteLine(count is null
-                ? "to take this back, find its revision with `history`, and use `revert`"
-                : $"to take this back: {undoOf(result.Revision)}");
-        return true;
+        return count is null ? 0 : result.Revision;
     }
 }

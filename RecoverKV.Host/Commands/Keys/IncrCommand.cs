@@ -1,3 +1,5 @@
+using RecoverKV.Host.Commands.Changes;
+
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>incr KEY [--by N] [--hex|--base64]</c></summary>
@@ -13,8 +15,10 @@ internal static class IncrCommand
                 var key = words.KeyOf(parsed);
                 return async (client, cancellation) =>
                 {
-                    var sum = await client.IncrementAsync(key, parsed.GetValue(by), cancellation);
+                    var (sum, revision) =
+                        await client.AddToCounterAsync(key, parsed.GetValue(by), cancellation).OrHistoryAsync();
                     JsonOutput.Print(context.Terminal, parsed, $"{sum}", json => json.WriteNumber("sum", sum));
+                    await UndoHint.PrintAsync(context, parsed, client, new KeyEdit(key).At(revision));
                     return ExitCode.Done;
                 };
             });

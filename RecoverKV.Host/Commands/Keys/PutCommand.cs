@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
@@ -20,20 +21,23 @@ internal static class PutCommand
                     ? client.PutAsync(key, value, returnPrevious, cancellation)
                     : client.PutAsync(key, value, options with { ReturnPrevious = returnPrevious }, cancellation);
 
+                var edit = new KeyEdit(key);
                 WriteResult result;
                 try
                 {
-                    result = await PutAsync(returnPrevious: true);
+                    result = await PutAsync(returnPrevious: true).OrHistoryAsync();
                 }
                 catch (PermissionDeniedException)
                 {
                     // The user may be allowed to write the key, but not to read it.
-                    result = await PutAsync(returnPrevious: false);
+                    edit = edit with { IsUnreadable = true };
+                    result = await PutAsync(returnPrevious: false).OrHistoryAsync();
                 }
 
                 var form = words.FormOf(parsed);
                 if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(context.Terminal, result, form);
                 else VersionOutput.WriteWritten(context.Terminal, result, form);
+                await UndoHint.PrintAsync(context, parsed, client, edit.At(result.Revision));
                 return ExitCode.Done;
             };
         });

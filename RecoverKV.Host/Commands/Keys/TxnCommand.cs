@@ -28,14 +28,29 @@ internal static class TxnCommand
                 await LeaseIds.RefuseAmbiguousAsync(reader.Leases, client, cancellation);
                 if (ChangeSummary.IsDryRun(parsed))
                     return await TransactionDryRun.RunAsync(terminal, parsed, client, transaction, cancellation);
-                var result = await client.TransactAsync(transaction, cancellation);
+                var result = await client.TransactAsync(transaction, cancellation).OrHistoryAsync();
                 var requests = result.Succeeded ? transaction.Then : transaction.Else;
                 if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, requests, result, form);
                 else Write(terminal, requests, result, form);
+                await UndoHint.PrintAsync(context, parsed, client, EditOf(requests, result));
                 return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
             });
         bytes = new ByteFormOptions(command, "keys and values, in both input and output");
         return command.With(ChangeSummary.NewOption(), JsonOutput.NewOption());
+    }
+
+    // If the transaction changed nothing, its revision is that of another write.
+    private static KeyEdit EditOf(IEnumerable<TransactionOperation> requests, TransactionResult result)
+    {
+        var (edit, hasChanged) = (default(KeyEdit), false);
+        foreach (var (index, request) in requests.Index())
+        {
+            if (request is TransactionOperation.Put put) (edit, hasChanged) = (edit.Including(put.Key), true);
+            if (request is TransactionOperation.Delete delete && (result.IsOmitted || result.Outcomes[index].Count > 0))
+                (edit, hasChanged) = (edit.Including(delete.Range), hasChanged || !result.IsOmitted);
+        }
+
+        return hasChanged ? edit.At(result.Revision) : edit with { IsUncertain = edit.Key is not null };
     }
 
     private static void WriteJson(

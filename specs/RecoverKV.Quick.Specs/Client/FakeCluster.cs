@@ -122,6 +122,11 @@ internal sealed class FakeCluster : IAsyncDisposable
         return reply.History is { } page ? reply with { History = page with { Room = Room } } : reply;
     }
 
+    internal AccessReply Ask(AccessRequest request)
+    {
+        lock (_gate) return AccessQueries.Answer(_state.Access, Principal.Anonymous, request);
+    }
+
     internal LeaseReply Show(LeaseRequest request)
     {
         lock (_gate)
@@ -245,6 +250,7 @@ internal sealed class FakeNode
         LeaseRequest request when _cluster.Sequencer != Id =>
             new LeaseReply(request.Id, ReadStatus.NotAlive, [], _cluster.View()),
         LeaseRequest request => _cluster.Show(request),
+        AccessRequest request => _cluster.Ask(request),
         NodeStatusRequest request => new NodeStatus(
             request.Id, Id, "127.0.0.1", Port, 1, NodeMode.Alive, 1, Id == "n1", "n1", 5, 5, 0, 1),
         StopNode request => new AdminReply(request.Id, false, "recoverkv.chaos is off."),

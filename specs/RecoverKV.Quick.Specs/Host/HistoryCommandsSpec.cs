@@ -84,12 +84,12 @@ public sealed class HistoryCommandsSpec
             cluster, "shell", "revert a/1 --revision 7 --space b\nrevert a/2 --revision 6\nhistory a/2 --limit 1\n");
 
         Assert.Equal("restored 1, deleted 0, skipped 0|8 created a/2", Shorten(run.Output));
-        Assert.Contains("to take back this run: revert a/2 --revision 8\n", run.Error);
+        Assert.Contains("has space): revert a/2 --revision 8\n", run.Error);
     }
 
     [Theory]
     [InlineData("a/1", 1000, "undo +with `revert` until 2")]
-    [InlineData("a/", 1000, "with `revert`.*\n.*not bring back 1 key with a lease")]
+    [InlineData("a/", 1000, "with `revert`.*\n.*skips keys with a lease")]
     [InlineData("a/t", 1000, "undo +not possible\n.*with a lease")]
     [InlineData("a/1", 0, "undo +not possible\n.*has no space")]
     public async Task The_dry_run_of_a_delete_says_what_cannot_be_reverted(string prefix, long bytes, string pattern)

@@ -12,7 +12,7 @@ public sealed class KeyDryRunSpec
     [InlineData("lease revoke 7", 0, ": 1 key, with the lease 7")]
     [InlineData("lease revoke 8", 1, "absent: lease 8")]
     [InlineData("compact 3", 0, "history before revision 3")]
-    [InlineData("compact 99", 3, "revision")]
+    [InlineData("compact 99", 3, "Revision 99 does not exist yet")]
     [InlineData("txn", 0, ": 2 found", "\ndel a --prefix\nput b 1\n\n\n")]
     [InlineData("txn --json", 1, "\"deletes\":[{\"count\":1}]", "ver(\"a1\") = \"9\"\n\nput b 1\n\ndel a1\n\n")]
     public async Task A_dry_run_shows_what_would_go_and_keeps_it(string line, int code, string text, string input = "")

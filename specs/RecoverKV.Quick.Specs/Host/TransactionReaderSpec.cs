@@ -59,7 +59,7 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
     [InlineData("\u2013dash", "\u2013dash")]
     public async Task Punctuation_that_is_meant_is_kept(string written, string stored)
     {
-        Assert.Equal((0, ""), await RunAsync($"\uFEFF\r\nput k {written}\r\n\r\n\r\n", "txn"));
+        AssertApplied(await RunAsync($"\uFEFF\r\nput k {written}\r\n\r\n\r\n", "txn"));
         Assert.Equal(stored + "\n", (await CommandRun.OfAsync(_cluster, "get k")).Output);
     }
 
@@ -85,7 +85,7 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
 
     [Fact]
     public async Task Empty_lines_and_comments_may_follow() =>
-        Assert.Equal((0, ""), await RunAsync("\nput a 1\n\n\n\n \n# the end\n", "txn"));
+        AssertApplied(await RunAsync("\nput a 1\n\n\n\n \n# the end\n", "txn"));
 
     [Fact]
     public async Task An_input_that_stays_open_gives_its_transaction_and_a_warning()
@@ -97,6 +97,12 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
         var transaction = await new TransactionReader(lines, ByteForm.Text, null, warnings.Add).ReadAsync(default);
         Assert.IsType<TransactionOperation.Put>(Assert.Single(transaction.Then));
         Assert.Contains("reads nothing after line 4", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    private static void AssertApplied((int Code, string Error) run)
+    {
+        Assert.Equal(0, run.Code);
+        Assert.Matches(@"\Ato take this back .*\n\z", run.Error);
     }
 
     private async Task<(int Code, string Error)> RunAsync(string input, params string[] arguments)

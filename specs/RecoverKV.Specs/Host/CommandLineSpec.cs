@@ -78,12 +78,13 @@ public sealed class CommandLineSpec
     [InlineData("-c @ get c --prefix", "")]
     [InlineData(
         "-c @ del --prefix a/", "deleted 2\n",
-        "to take this back: recoverkv revert a/ --prefix --revision 5 --contact @ --profile none\n")]
+        "to take this back (while the history has space): recoverkv revert a/ --prefix --revision 5 --contact @ "
+        + "--profile none\n")]
     [InlineData("-c @ watch --prefix b --prev-kv --rev 2 --limit 1", "4 put b z\n")]
     [InlineData("--json lease --endpoints @ grant 5 --id 9", "{\"lease\":9,\"ttl\":5}\n")]
     public async Task The_habits_of_etcdctl_work(string line, string output, string error = "")
     {
-        await using var cluster = new FakeCluster();
+        await using var cluster = new FakeCluster { Room = new(1 << 20, KeepSeconds: 0) };
         foreach (var pair in new[] { "a/1 x", "a/2 y", "b z" }) await CommandRun.OfAsync(cluster, $"put {pair}");
         Assert.Equal(
             new CommandRun(0, output, error.Replace("@", cluster.ContactPoints[0])),

@@ -152,7 +152,9 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         await RunAsync("", "put", "k", "v", "--lease", id);
         var (_, shown, _) = await RunAsync("", "lease", "show", id);
         Assert.StartsWith($"{id} ttl 600 left ", shown, StringComparison.Ordinal);
-        await Prints("", "lease", "revoke", id);
+        Assert.Equal(
+            (0, "", "this cannot be taken back: `revert` skips keys with a lease or TTL\n"),
+            await RunAsync("", "lease", "revoke", id));
         await Fails(1, "absent: k", "get", "k");
         await Fails(3, "not applied: the lease does not exist or has expired.", "put", "k", "v", "--lease", id);
     }
@@ -178,7 +180,9 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
     [Fact]
     public async Task A_counter_counts()
     {
-        await Prints("1\n", "incr", "n");
-        await Prints("-4\n", "incr", "n", "--by", "-5");
+        var (first, second) = (await RunAsync("", "incr", "n"), await RunAsync("", "incr", "n", "--by", "-5"));
+
+        Assert.Equal((0, "1\n", 0, "-4\n"), (first.Code, first.Output, second.Code, second.Output));
+        Assert.Matches(@"\Ato take this back .* revert n --revision 3 .*\n\z", second.Error);
     }
 }

@@ -37,7 +37,7 @@ public sealed class NodeEnvironmentSpec : IDisposable
 
         await using var program = await StartAsync(command, "~/kv", "setsid", "nohup");
         await StartedProgram.SignalAsync("HUP", -program.Id);
-        Assert.Equal("3\n", await CountAsync());
+        Assert.Matches(@"\A3\nto take this back .*\n\z", await CountAsync());
         Assert.Matches(@"SigIgn:\s+[0-9a-f]*[13579bdf]\n", await File.ReadAllTextAsync($"/proc/{program.Id}/status"));
         await StartedProgram.SignalAsync("TERM", program.Id);
         Assert.Equal(0, await program.ExitCodeAsync());

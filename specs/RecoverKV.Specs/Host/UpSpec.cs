@@ -20,7 +20,7 @@ public sealed class UpSpec : IDisposable
             var pids = await up.PidsAsync();
             var (code, output, error) = await up.RunAsync(["load", "-"], string.Join('\n', records) + "\nno tab\n");
             Assert.Equal((2, "loaded 3000, bad 1\n"), (code, output));
-            Assert.Equal("line 3001: no tab between key and value", error.Trim());
+            Assert.Matches(@"\Aline 3001: no tab between key and value\nto take this back .*\n\z", error);
 
             Process.GetProcessById(pids[1]).Kill();
             await up.LineAsync("cluster ready");

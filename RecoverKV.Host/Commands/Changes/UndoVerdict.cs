@@ -1,0 +1,66 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Host.Commands.Changes;
+
+/// <summary>Whether and until when <c>revert</c> can take a change of keys back.</summary>
+/// <param name="Obstacle">Why it cannot; null if it can.</param>
+/// <param name="Until">When the change leaves the history for its age; null if it never does.</param>
+/// <param name="SkipsLeased">Whether it may leave some of the keys alone because of their leases.</param>
+internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = null, bool SkipsLeased = false)
+{
+    private const int CheckedKeys = 4096;
+
+    public static readonly UndoVerdict Leased = new("`revert` skips keys with a lease or TTL");
+
+    /// <summary>The conditions of the promise.</summary>
+    public string Terms => (Until is { } time ? $"until {ChangeSummary.Show(time)}, " : "")
+        + "while the history has space" + (SkipsLeased ? ", except keys with a lease or TTL" : "");
+
+    /// <summary>The verdict on a plan, or on the revisions of a command. It uses no uid.</summary>
+    public static async Task<UndoVerdict> OfAsync(RecoverKvClient client, KeyEdit edit, CancellationToken cancellation)
+    {
+        var (range, isPlan) = (edit.Range, edit.First == 0);
+        var denied = new UndoVerdict($"`revert` needs the permission to read and write {KeyText.Of(range)}");
+        // Asking anyway would add a refusal to the audit log.
+        if (edit.IsUnreadable) return denied;
+        try
+        {
+            // A plan asks for no changes, which still checks the permissions of a revert.
+            var last = isPlan ? await client.History.PresentAsync(range, cancellation) : edit.Last;
+            var from = isPlan ? last : edit.First - 1;
+            var query = new HistoryQuery(HistoryQuestion.Changes, from, last, CheckedKeys, KeysOnly: true);
+            var (page, _) = await client.History.AskAsync(range, query with { AsWriter = true }, cancellation);
+            // A node of 0.6.0 sends it only with the window.
+            var room = page.Room != default ? page.Room : (await client.History.WindowAsync(range, cancellation)).Room;
+            if (isPlan ? edit.Size.HistoryBytes > room.Bytes : room.IsOutgrown || from < page.OldestRevision)
+                return new("the key history has no space for this change, so `revert` would need an archive");
+            var (keys, leased) = isPlan ? (edit.Size.Keys, edit.Size.Leased) : (page.Changes.Count,
+                page.Changes.Count(change => change.Before is { Lease: not 0 } || change.After is { Lease: not 0 }));
+            var isPartial = !isPlan && page.More;
+            if (leased > 0 && leased == keys && !isPartial) return Leased;
+            var start = edit.Started ?? DateTimeOffset.UtcNow;
+            return new(
+                null, room.KeepSeconds is > 0 and < int.MaxValue ? start.AddSeconds(room.KeepSeconds) : null,
+                leased > 0 || isPartial);
+        }
+        catch (PermissionDeniedException)
+        {
+            return denied;
+        }
+        catch (NotDoneException e) when (e.IsUnsupported)
+        {
+            return new("the nodes run a release without `revert`");
+        }
+    }
+
+    /// <summary>Shows the verdict in the summary of a plan.</summary>
+    public ChangeSummary AddTo(ChangeSummary summary) => summary with
+    {
+        KeptUntil = Until,
+        Undo = Obstacle is null ? $"with `revert` {Terms}" : "not possible",
+        Warnings = (SkipsLeased ? Leased : this).Obstacle is { } text ? [.. summary.Warnings, text] : summary.Warnings,
+        WriteDetails = summary.WriteDetails + (json => json.WriteBoolean("revertible", Obstacle is null)),
+    };
+}
