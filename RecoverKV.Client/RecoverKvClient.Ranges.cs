@@ -58,10 +58,39 @@ public sealed partial class RecoverKvClient
 
     /// <summary>
     /// Compacts the key history before a revision. That revision and later ones can still be read and watched. Nodes
-    /// also compact automatically, as configured.
+    /// also compact automatically, as configured. Unlike that, this also erases the nodes' history files up to the
+    /// revision, even if it throws <see cref="CompactedException"/>.
     /// </summary>
-    /// <exception cref="CompactedException">The revision has already been compacted.</exception>
+    /// <exception cref="CompactedException">No history before the revision was left.</exception>
     /// <exception cref="RevisionUnknownException">The revision does not exist yet.</exception>
     public Task CompactAsync(long revision, CancellationToken cancellationToken = default) =>
-        _telemetry.Start("compact").Track(DoAsync(new Compact(revision), Deadline, cancellationToken));
+        RunAsync("compact", () => CompactWithFilesAsync(revision, cancellationToken));
+
+    // The replicated state calls a revision compacted that is only in history files, and the replicas erase it anyway.
+    private async Task<bool> CompactWithFilesAsync(long revision, CancellationToken cancellation)
+    {
+        var (deadline, hasOlder) = (Deadline, false);
+        try
+        {
+            var query = new HistoryQuery(HistoryQuestion.Window, After: revision - 1);
+            hasOlder = revision > 1
+                && (await History.AskAsync(KeyRange.All, query, cancellation).ConfigureAwait(false)).Page is var page
+                && page.OldestRevision < revision && revision <= page.Compacted;
+        }
+        catch (NotDoneException e) when (e.IsUnsupported || e is AccessDeniedException)
+        {
+            // The compaction has the better error, or needs no such node.
+        }
+
+        try
+        {
+            await DoAsync(new Compact(revision), deadline, cancellation).ConfigureAwait(false);
+        }
+        catch (CompactedException) when (hasOlder)
+        {
+            // It has erased the files.
+        }
+
+        return hasOlder;
+    }
 }

@@ -9,6 +9,9 @@ internal static class DirectoryContents
     /// <summary>The subdirectory of a data directory with the replicas of all spaces but the default one.</summary>
     public const string Spaces = "spaces";
 
+    /// <summary>The subdirectory of a data directory with the history files.</summary>
+    public const string History = "history";
+
     private const string LostAndFound = "lost+found";
 
     private static readonly EnumerationOptions Readable =
@@ -24,8 +27,8 @@ internal static class DirectoryContents
         new FileSystemEnumerable<FileInfo>(path, static (ref entry) => (FileInfo)entry.ToFileSystemInfo(), Readable)
         {
             ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory,
-            // Key spaces have their own quotas.
-            ShouldRecursePredicate = static (ref entry) => entry.FileName is not Spaces,
+            // Key spaces have their own quotas, and history files give way.
+            ShouldRecursePredicate = static (ref entry) => entry.FileName is not (Spaces or History),
         };
 
     /// <summary>Deletes it, or only its contents if it has a <c>lost+found</c>.</summary>

@@ -52,6 +52,9 @@ internal interface ISpaceHost
     /// <summary>The volume that it shares with the node's other spaces.</summary>
     ISharedVolume? Volume => null;
 
+    /// <summary>The node's space for history files; null if the replica has the node to itself.</summary>
+    Storage.HistoryFiles.HistoryDisk? HistoryDisk => null;
+
     /// <summary>The state of its archiver; null if it has none.</summary>
     ArchiveFigures? Archive => null;
 

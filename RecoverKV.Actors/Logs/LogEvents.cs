@@ -103,6 +103,7 @@ internal static class LogEvents
     public static readonly LogEventType ClusterIdWriteFailed = new(4006, nameof(ClusterIdWriteFailed), Warning);
     public static readonly LogEventType DiskScanFailed = new(4007, nameof(DiskScanFailed), Warning);
     public static readonly LogEventType IdentityDamaged = new(4008, nameof(IdentityDamaged), Warning);
+    public static readonly LogEventType HistoryShortened = new(4009, nameof(HistoryShortened), Warning);
     public static readonly LogEventType JournalWriteDelayed = new(4100, nameof(JournalWriteDelayed), Warning);
     public static readonly LogEventType JournalWriteResumed = new(4101, nameof(JournalWriteResumed), Warning);
     public static readonly LogEventType JournalWriteFailed = new(4102, nameof(JournalWriteFailed), Error);

@@ -63,7 +63,11 @@ public abstract record Effect
     public sealed record AnswerRead(ICaller Caller, ReadAnswer Answer) : Effect;
 
     /// <summary>Answer a scan.</summary>
-    public sealed record AnswerScan(ICaller Caller, ScanReply Reply) : Effect;
+    public sealed record AnswerScan(ICaller Caller, ScanReply Reply) : Effect
+    {
+        /// <summary>R13: the request, if it reads the key history, which the host may extend.</summary>
+        internal ScanRequest? HistoryRequest { get; init; }
+    }
 
     /// <summary>Answer a question about leases.</summary>
     public sealed record AnswerLeases(ICaller Caller, LeaseReply Reply) : Effect;

@@ -56,6 +56,7 @@ internal sealed class Checkpointer(
     private readonly CheckpointPolicy _policy = new(settings) { SavedKeys = lastKeys };
     private readonly ShrinkPolicy _shrink = new();
     private Checkpoint? _current;
+    private Task? _historySynced;
     private Action? _stopAction;
     private bool _isBlocked;
 
@@ -99,6 +100,9 @@ internal sealed class Checkpointer(
 
     /// <summary>Replaces a damaged journal with the events that a new checkpoint needs.</summary>
     public Action<LogBase>? RewriteJournal { get; init; }
+
+    /// <inheritdoc cref="DiskHistory.Sync"/>
+    public Func<Task>? SyncHistory { get; init; }
 
     /// <summary>The memory of the parts that the writer has not completed yet.</summary>
     public long HeldBytes => _parts.HeldBytes(core.State.History);
@@ -244,7 +248,7 @@ internal sealed class Checkpointer(
             _hasKeptWal = _stopAction is null && IsOverdue && _policy.HasWriteLoad;
             writer.Tell(new CheckpointWriter.Finish(
                 new CheckpointHead(folder.PersistenceId, core.Cluster, current.State.Totals, current.Base),
-                _hasKeptWal));
+                _hasKeptWal, _historySynced));
         }
     }
 
@@ -356,6 +360,7 @@ internal sealed class Checkpointer(
         }
 
         if (_isJournalDamaged) _current = _current with { Base = _current.Base.Cut(0) };
+        _historySynced = SyncHistory?.Invoke();
         _waiting.AddRange(_asking);
         _asking.Clear();
         (_currentBytes, _inFlight, _hasKeptEntries) = (core.State.AppliedBytes, 1, !core.IsDiskFull);

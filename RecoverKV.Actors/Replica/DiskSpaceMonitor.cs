@@ -37,6 +37,9 @@ internal sealed class DiskSpaceMonitor(
     /// <inheritdoc cref="DiskQuota.Size"/>
     public (long Used, long Limit) Size { get; private set; }
 
+    /// <inheritdoc cref="DiskQuota.MaxHistoryBytes"/>
+    public long MaxHistoryBytes => room.MaxHistoryBytes;
+
     /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
     public void Tick(TimeSpan now, bool isIdle)
     {

@@ -71,7 +71,9 @@ internal sealed class NodeReport(
     /// <param name="id">The id of the request.</param>
     /// <param name="checkpoints">The replica's checkpoints.</param>
     /// <param name="disk">The monitor of its disk.</param>
-    public NodeStatus Status(TimeSpan now, long id, Checkpointer checkpoints, DiskSpaceMonitor disk) => new(
+    /// <param name="history">How far back its key history reaches.</param>
+    public NodeStatus Status(
+        TimeSpan now, long id, Checkpointer checkpoints, DiskSpaceMonitor disk, HistoryFigures history) => new(
         id, folder.Member.Node.Name, settings.Self.Host, settings.Self.Port, Environment.ProcessId, core.Mode(now),
         core.View.Epoch.Value, core.IsSequencer, core.KnownSequencer(now)?.Name, core.Contiguous.Value,
         core.Committed.Value, core.Gap, core.KeyCount, Reason(now, checkpoints.Trouble), core.Applied.Value,
@@ -79,6 +81,7 @@ internal sealed class NodeReport(
     {
         Figures = Figures(core.Space, checkpoints, disk) with
         {
+            History = history,
             Outside = Outside(now),
             TakesWrites = core.TakesWrites(now),
             SlowMajority = (long)core.SlowMajority.TotalMilliseconds,

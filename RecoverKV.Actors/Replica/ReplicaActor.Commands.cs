@@ -175,7 +175,7 @@ internal sealed partial class ReplicaActor
                 Sender.Tell(ViewFor(request.Id), _gateway);
                 break;
             case NodeStatusRequest request:
-                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room, History.Figures), _gateway);
                 break;
             case CheckpointNode request:
                 // A client that asks for a new checkpoint has abandoned its backup of the current one.
@@ -204,6 +204,9 @@ internal sealed partial class ReplicaActor
                 break;
             case DiskReads.Result result:
                 if (_reads.Take(Now, result) is { } damage) _checkpoints.IsDamaged(damage);
+                break;
+            case HistoryRequests.Step step:
+                step.Run();
                 break;
             case DiskScan.Damage found:
                 // A replica that has withdrawn writes no checkpoint, and has reported its loss.

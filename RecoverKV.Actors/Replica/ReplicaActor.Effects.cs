@@ -62,12 +62,11 @@ internal sealed partial class ReplicaActor
                     _callers.Answer(read.Caller, read.Answer);
                     Charge(read.Caller, read.Answer.Versions, static version => version?.Value.Length ?? 0);
                     break;
+                case Effect.AnswerScan { HistoryRequest: { } request, Reply.History: not null } scan:
+                    _historyRequests.Serve(scan.Caller, request, scan.Reply);
+                    break;
                 case Effect.AnswerScan scan:
-                    var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
-                    _callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
-                    Charge(scan.Caller, scan.Reply.Items, static item => item.Version.Value.Length);
-                    Charge(scan.Caller, scan.Reply.History?.Entries ?? [], HistoryCodec.SizeOf);
-                    Charge(scan.Caller, scan.Reply.History?.Changes ?? [], HistoryCodec.SizeOf);
+                    Answer(scan.Caller, scan.Reply);
                     break;
                 case Effect.AnswerWatch watch:
                     _callers.Answer(watch.Caller, watch.Answer);
@@ -143,6 +142,15 @@ internal sealed partial class ReplicaActor
         if (!_core.Serves(Now) || _core.Applied < _core.View.FirstUid.Previous) return;
         _servedIn = _core.View.Epoch;
         ListenerContext.Of(Context.System)?.Membership.Resume(ViewFor(0));
+    }
+
+    private void Answer(ICaller caller, ScanReply reply)
+    {
+        var view = reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
+        _callers.Send(caller, _callers.Fit(reply) with { View = view }, _gateway);
+        Charge(caller, reply.Items, static item => item.Version.Value.Length);
+        Charge(caller, reply.History?.Entries ?? [], HistoryCodec.SizeOf);
+        Charge(caller, reply.History?.Changes ?? [], HistoryCodec.SizeOf);
     }
 
     private PeerFront FrontOf(NodeId node) => _fronts.TryGetValue(node, out var front)

@@ -13,6 +13,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.HistoryFiles;
 using RecoverKV.Actors.Timers;
 using RecoverKV.Client.Contracts;
 
@@ -58,6 +59,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private AccessGate _gate = null!;
     private TransactionQueries _transactions = null!;
     private RecoveryLog _recovery = null!;
+    private HistoryRequests _historyRequests = null!;
     private ArchiveFeed? _archive;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
@@ -144,6 +146,12 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
+    // Its first use follows the checkpoint, and precedes the replay.
+    private DiskHistory History => field ??= new DiskHistory(
+        _core.State, _folder, _settings,
+        _host.Space.HistoryDisk ?? new HistoryDisk(_folder.Path, _settings.Quota.Sharers), TimeProvider.System, _log,
+        _stopped.Token);
+
     // Monotonic, of the machine, so that it goes on while the process is stopped.
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
@@ -173,7 +181,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case Fact fact:
                 _replay!.Replayed(LastSequenceNr);
+                var history = History;
                 _core.Replay(fact);
+                history.Drain();
                 ReportMemory();
                 break;
             case RecoveryCompleted when _replay!.Complete(LastSequenceNr, _core.FactCount) is { } damage:
@@ -195,12 +205,18 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             restored?.Keys ?? 0)
         {
             RewriteJournal = from => Journal.Tell(new ReplicaJournal.Rewrite(PersistenceId, from)),
+            SyncHistory = History.Sync,
         };
         var metrics = NodeMetrics.Of(Context.System);
         _ = new DiskScanner(_folder, _settings.ScanInterval, _storeWriter, Journal, metrics, _log)
             .RunAsync(_stopped.Token);
         var quota = _settings.Quota;
-        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { Shared = _host.Space.Volume };
+        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers)
+        {
+            Shared = _host.Space.Volume,
+            History = History.Disk,
+        };
+        _historyRequests = new HistoryRequests(_core, History, Self, Answer, _stopped.Token);
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, _host.Runtime, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, _load, _log);
         _receiver = new StateReceiver(_core, _storeWriter, _load);
@@ -280,6 +296,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _archive?.Tick(now);
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
+        History.Tick(_room.MaxHistoryBytes);
         _receiver.Tick();
         _callers.Tick(now);
         _load.Tick(now, _core.Committed);
@@ -292,7 +309,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         try
         {
             var use = _core.MemoryUse;
-            use = use with { Queues = use.Queues + (_checkpoints?.HeldBytes ?? 0) };
+            use = use with { Queues = use.Queues + (_checkpoints?.HeldBytes ?? 0) + History.HeldBytes };
             if (_replay is not null) _host.Space.Loaded(use);
             else if (_host.Space.Hold(use with { Incoming = _receiver.Bytes }, _owner.Progress.HasServed) is { } grant)
                 _core.Grant(grant);

@@ -75,6 +75,7 @@ public sealed partial class KeyValueState
         _leases.Writer = rules.Rights;
         if (request.Command is { } command)
         {
+            if (command is Compact compact && compact.Revision <= Revision) Compacting?.Invoke(compact.Revision, isOwn);
             var run = new CommandRun(this, uid, command, maxBytes);
             return Continue(new PausedCommand(run, point, Count, Digest), uid, request, ref budget);
         }

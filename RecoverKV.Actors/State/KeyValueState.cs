@@ -75,6 +75,10 @@ public sealed partial class KeyValueState
     /// <summary>R13: the changes since <see cref="Compacted"/>.</summary>
     internal History History => _keys.History;
 
+    /// <summary>R13: called before a compaction is applied, with its revision and whether it is the sequencer's own.
+    /// The revision may already be compacted.</summary>
+    internal Action<long, bool>? Compacting { get; set; }
+
     /// <summary>R13: the stamp of a revision that can be read.</summary>
     internal RevisionStamp StampOf(long revision) => History.Stamps[revision];
 

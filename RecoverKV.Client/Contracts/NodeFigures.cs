@@ -81,6 +81,9 @@ internal sealed record NodeFigures
     /// <summary>The uid of that checkpoint.</summary>
     public long CheckpointUid { get; init; }
 
+    /// <summary>Null from a node of 0.6.0.</summary>
+    public HistoryFigures? History { get; init; }
+
     /// <summary>How much of a peer's state the node has copied, from 0 to 1; null if it copies none.</summary>
     public double? TransferProgress { get; init; }
 
@@ -94,6 +97,12 @@ internal sealed record NodeFigures
     /// called.</summary>
     public RequestTotals Writes { get; init; } = RequestTotals.None;
 }
+
+/// <summary>How far back a replica's key history reaches.</summary>
+/// <param name="Revision">The oldest revision that a revert can return to.</param>
+/// <param name="Time">When that was written; null if it is unknown.</param>
+/// <param name="DiskBytes">The size of its history files.</param>
+internal sealed record HistoryFigures(long Revision, DateTimeOffset? Time, long DiskBytes);
 
 /// <summary>A member whose link is too slow for it to catch up. The rates are in bytes per second.</summary>
 internal sealed record SlowMember(string Node, long LinkRate, long WriteRate)

@@ -56,6 +56,12 @@ public sealed class SpaceInfo
     /// <summary>The disk space that each replica reserves; null if that is unknown.</summary>
     public long? DiskReservedBytes { get; init; }
 
+    /// <summary>The oldest revision that a revert can return to; null if that is unknown.</summary>
+    public long? OldestRevision { get; init; }
+
+    /// <summary>When that revision was written; null if that is unknown.</summary>
+    public DateTimeOffset? OldestTime { get; init; }
+
     /// <summary>The 99th percentile of the reads of the last one to two minutes, at the slowest replica; null if none
     /// was measured.</summary>
     public TimeSpan? ReadLatency { get; init; }

@@ -18,7 +18,17 @@ internal sealed record SpaceSummary(string? Shown, PoolResult? List = null)
             .SelectMany(group => group.GroupBy(Condition))
             .Concat(All.Where(space => space.IsArchiveBehind).GroupBy(_ => "behind with the archive")).Select(Describe);
         return (Shown is null ? "" : $"key space: {Shown}\n") + table
-            + (All.Count == 0 ? "" : $"\nkey spaces: {string.Join(", ", states)}\n");
+            + (All.Count == 0 ? "" : $"\nkey spaces: {string.Join(", ", states)}\n") + Histories();
+    }
+
+    // The shortest come first.
+    private string Histories()
+    {
+        var known = All.Where(space => space.OldestRevision is not null)
+            .OrderByDescending(space => (space.OldestRevision > 1, space.OldestTime)).ToList();
+        return string.Concat(known.Take(MaxNames).Select(space =>
+                $"history of {space.Name}: {StatusText.Reach(space.OldestRevision!.Value, space.OldestTime)}\n"))
+            + (known.Count > MaxNames ? "the others reach further back; `space show` has each\n" : "");
     }
 
     public static string Name(SpaceState state) => state.ToString().ToLowerInvariant();

@@ -51,6 +51,8 @@ internal static class StatusJson
                 ["missingReplicas"] = space.MissingReplicas,
                 ["isArchiveBehind"] = space.IsArchiveBehind,
                 ["isFull"] = space.IsFull,
+                ["oldestRevision"] = space.OldestRevision,
+                ["oldestTime"] = StatusText.Show(space.OldestTime),
             });
         }
 
@@ -112,6 +114,12 @@ internal static class StatusJson
         ["memoryAccount"] = n.Figures?.Memory is not { } memory ? null : new JsonObject(
             memory.Parts.Append((Name: "limit", Bytes: memory.Limit))
                 .Select(part => KeyValuePair.Create(part.Name, (JsonNode?)part.Bytes))),
+        ["history"] = n.Figures?.History is not { } history ? null : new JsonObject
+        {
+            ["oldestRevision"] = history.Revision,
+            ["oldestTime"] = StatusText.Show(history.Time),
+            ["diskBytes"] = history.DiskBytes,
+        },
         ["archive"] = n.Figures?.Archive is not { } archive ? null : new JsonObject
         {
             ["ageSeconds"] = (long?)archive.Age?.TotalSeconds,

@@ -45,12 +45,26 @@ internal static class StatusText
 
     /// <summary>A table with a row per node, their notes, and a table of the pool if that is known.</summary>
     public static string OfCluster(StatusOverview overview) =>
-        Of([.. overview.Nodes, .. overview.Others], overview) + ReadMode(overview)
+        Of([.. overview.Nodes, .. overview.Others], overview) + History(overview.Nodes) + ReadMode(overview)
         + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
 
     /// <summary>A table with the row of one node, and its note.</summary>
     public static string OfNode(NodeStatus node, StatusOverview overview) =>
-        Of([node], overview) + (node.Figures?.Memory is { } memory ? $"\n{Memory(memory)}" : "");
+        Of([node], overview) + History([node]) + (node.Figures?.Memory is { } memory ? $"\n{Memory(memory)}" : "");
+
+    /// <summary>How far back a key history reaches.</summary>
+    public static string Reach(long revision, DateTimeOffset? time) => revision <= 1
+        ? "back to the first write"
+        : $"back to revision {revision} ({Show(time) ?? "time unknown"})";
+
+    public static string? Show(DateTimeOffset? time) => time is { } known ? $"{known.UtcDateTime:s}Z" : null;
+
+    private static string History(IEnumerable<NodeStatus> nodes) =>
+        nodes.Where(node => node.IsServing).Select(node => node.Figures?.History).MinBy(history => history?.Revision)
+            is { } furthest
+            ? "\n" + TextTable.Wrap($"history: {Reach(furthest.Revision, furthest.Time)}"
+                + (furthest.DiskBytes > 0 ? $", with {(furthest.DiskBytes >> 20) + 1} MiB on disk" : ""))
+            : "";
 
     private static string Memory(MemoryFigures memory) => TextTable.Wrap(
         $"memory: {memory.Used >> 20} of {memory.Limit >> 20} MiB ("

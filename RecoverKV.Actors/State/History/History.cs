@@ -50,11 +50,25 @@ internal sealed class History
     // The first change still in memory. Those below First are compacted and wait for Sweep.
     private long _from = 1;
 
+    // The latest revision, and its first change.
+    private (long Revision, long First) _latest;
+
     private struct Entry
     {
         /// <summary>The distances to the previous and the next change of the same key; 0 if none is known.</summary>
         public int Previous, Next;
-        public int Segment, Offset;
+        public int Segment;
+
+        // The kind is in the lowest two bits.
+        private int _offsetAndKind;
+
+        public int Offset { readonly get => _offsetAndKind >> 2; set => _offsetAndKind = value << 2; }
+
+        public ChangeKind Kind
+        {
+            readonly get => (ChangeKind)(_offsetAndKind & 3);
+            set => _offsetAndKind = _offsetAndKind & ~3 | (int)value;
+        }
     }
 
     private sealed class Segment(Memory<byte> bytes, long start)
@@ -125,7 +139,8 @@ internal sealed class History
     /// <param name="key">The key.</param>
     /// <param name="previous">The number of the last change of this key; 0 if there is none.</param>
     /// <param name="before">The key's previous record; null if it was absent.</param>
-    public long Add(long revision, ReadOnlySpan<byte> key, long previous, in KeyRecord? before)
+    /// <param name="deletes">Whether the key is absent afterwards.</param>
+    public long Add(long revision, ReadOnlySpan<byte> key, long previous, in KeyRecord? before, bool deletes = false)
     {
         Span<byte> numbers = stackalloc byte[3 * Varint.MaxBytes + RecordFields.MaxBytes];
         var length = Varint.Write(numbers, revision);
@@ -144,25 +159,38 @@ internal sealed class History
         key.CopyTo(to[head..]);
         numbers[head..length].CopyTo(to[(head + key.Length)..]);
         value.CopyTo(to[(length + key.Length)..]);
-        return Add(new Entry { Segment = segment, Offset = offset }, previous, to.Length);
+        var entry = new Entry { Segment = segment, Offset = offset };
+        return Add(entry, revision, previous, to.Length, existed: before is not null, exists: !deletes);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private long Add(Entry entry, long previous, int bytes)
+    private long Add(Entry entry, long revision, long previous, int bytes, bool existed, bool exists)
     {
         Bytes += bytes + EntryBytes;
         var number = ++Last;
+        if (revision != _latest.Revision) _latest = (revision, number);
         if (previous >= _from)
         {
-            entry.Previous = (int)(number - previous);
-            At(previous).Next = entry.Previous;
+            ref var earlier = ref At(previous);
+            earlier.Next = entry.Previous = (int)(number - previous);
+            var wasPresent = earlier.Kind is ChangeKind.Changed or ChangeKind.Deleted;
+            // A checkpoint does not store the kinds, so only this change shows what the earlier one has left.
+            if (previous < _latest.First) earlier.Kind = KindOf(wasPresent, existed);
+            else (earlier.Kind, existed) = (ChangeKind.None, wasPresent);
         }
 
+        entry.Kind = KindOf(existed, exists);
         var page = (number >> PageBits) - _firstPage;
         if (page == _pages.Count) _pages.Add(new Entry[PageSize]);
         At(number) = entry;
         return number;
     }
+
+    private static ChangeKind KindOf(bool existed, bool exists) => existed
+        ? exists ? ChangeKind.Changed : ChangeKind.Deleted
+        : exists ? ChangeKind.Created : ChangeKind.None;
+
+    public ChangeKind KindOf(long number) => At(number).Kind;
 
     /// <summary>The change with this number. Its bytes are immutable.</summary>
     public Change this[long number] => Change.Read(BytesAt(At(number)));
@@ -222,6 +250,9 @@ internal sealed class History
         return RevisionOf(low) + (isWhole ? 0 : 1);
     }
 
+    /// <summary>The approximate size of the changes above a revision that are not compacted.</summary>
+    public long BytesAfter(long revision) => LastOf(revision) is var last && last < Last ? BytesFrom(last + 1) : 0;
+
     private long BytesFrom(long number) => (Last + 1 - number) * EntryBytes + End - PositionOf(number);
 
     /// <summary>The bytes of all changes before this one, including those that are freed.</summary>
@@ -272,20 +303,34 @@ internal sealed class History
     }
 
     /// <summary>All changes in memory after this number, as checkpoint rows.</summary>
-    public List<HistoryRow> RowsAfter(long number)
-    {
-        var rows = new List<HistoryRow>();
-        for (var next = Math.Max(number + 1, _from); next <= Last;)
+    public List<HistoryRow> RowsAfter(long number) =>
+    [
+        .. Rows(number, Last).Select(row => row with
         {
-            var entry = At(next);
-            var segment = _segments[entry.Segment - _firstSegment];
-            var first = next;
-            next = LastIn(entry.Segment, next) + 1;
-            var stamps = StampRun.Covering(Stamps.Runs, RevisionOf(first), RevisionOf(next - 1));
-            rows.Add(new HistoryRow(first, next - 1, segment.Bytes[entry.Offset..segment.Used]) { Stamps = stamps });
-        }
+            Stamps = StampRun.Covering(Stamps.Runs, RevisionOf(row.First), RevisionOf(row.Last)),
+        }),
+    ];
 
-        return rows;
+    /// <summary>The changes above one revision and up to another, without a copy of their bytes.</summary>
+    public CompactedChanges Between(long after, long upTo)
+    {
+        var (before, last) = (LastOf(after), LastOf(upTo));
+        var kinds = new byte[last - before];
+        for (var i = 0; i < kinds.Length; i++) kinds[i] = (byte)At(before + 1 + i).Kind;
+        var stamps = StampRun.Covering(Stamps.Runs, after, upTo);
+        return new CompactedChanges(after, upTo, [.. Rows(before, last).Select(row => row.Bytes)], kinds, stamps);
+    }
+
+    private IEnumerable<HistoryRow> Rows(long after, long last)
+    {
+        for (var first = Math.Max(after + 1, _from); first <= last;)
+        {
+            var (entry, bytes) = (At(first), BytesAt(At(first)));
+            var end = LastIn(entry.Segment, first);
+            if (end > last) (end, bytes) = (last, bytes[..(At(last + 1).Offset - entry.Offset)]);
+            yield return new HistoryRow(first, end, bytes);
+            first = end + 1;
+        }
     }
 
     private long LastIn(int segment, long from)
@@ -342,7 +387,9 @@ internal sealed class History
                 ref var number = ref slot >= 0
                     ? ref keys.Change(slot)
                     : ref tombstone(new Key(row.Bytes.Slice(at, length)));
-                number = Add(entry, number, some[i].Length);
+                var change = bytes[entry.Offset..];
+                var existed = some[i].FieldsAt < some[i].Length;
+                number = Add(entry, Varint.Next(ref change), number, some[i].Length, existed, exists: slot >= 0);
                 entry.Offset += some[i].Length;
             }
         }

@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.State;
 /// </summary>
 internal sealed class HistoryQueries
 {
-    private const int MaxItems = 4096;
+    public const int MaxItems = 4096;
 
     // Limits the work for one page to a few milliseconds. The links of one key are never split between pages.
     private const int MaxSteps = 4 * MaxItems;
@@ -51,14 +51,11 @@ internal sealed class HistoryQueries
     }
 
     /// <summary>The entry of a revision, without its counts.</summary>
-    public static HistoryEntry EntryOf(KeyValueState state, long revision, Key firstKey)
-    {
-        var stamp = state.StampOf(revision);
-        return new(revision, HistoryCodec.TimeOf(stamp.Time), stamp.User, (ChangeCause)stamp.Cause, 0, 0, 0, firstKey)
+    public static HistoryEntry EntryOf(long revision, RevisionStamp stamp, Key firstKey) =>
+        new(revision, HistoryCodec.TimeOf(stamp.Time), stamp.User, (ChangeCause)stamp.Cause, 0, 0, 0, firstKey)
         {
             Author = (ChangeAuthor)stamp.Author,
         };
-    }
 
     private HistoryPage Revisions()
     {
@@ -73,7 +70,7 @@ internal sealed class HistoryQueries
             // One more than the limit shows which revision is omitted.
             var enough = changes.Count + _limit + 1;
             for (var change = LastInQuery(last); change > _low && changes.Count < enough; change = Previous(change))
-                if (Counts(change, key)) changes.Add(change);
+                if (Counts(change)) changes.Add(change);
         }
 
         return Summarize(changes);
@@ -88,7 +85,7 @@ internal sealed class HistoryQueries
         {
             if (_high - change == MaxSteps) return null;
             var (revision, key, _) = _history[change];
-            if (!_range.Contains(key) || ReservedPrefix.Begins(key) || !Counts(change, key)) continue;
+            if (!_range.Contains(key) || ReservedPrefix.Begins(key) || !Counts(change)) continue;
             if (revision != current) (revisions, current) = (revisions + 1, revision);
             changes.Add(change);
         }
@@ -96,21 +93,7 @@ internal sealed class HistoryQueries
         return changes;
     }
 
-    // A revision can change a key several times. The last change counts, unless the key is absent before and after.
-    private bool Counts(long change, Key key) =>
-        !IsSameRevision(change, _history.Next(change))
-        && (!IsSameRevision(change, _history.Previous(change)) || Existed(change)
-            || _state.Keys.After(change, key) is not null);
-
-    private bool IsSameRevision(long change, long other) =>
-        other > _low && _history.RevisionOf(other) == _history.RevisionOf(change);
-
-    // Whether the key existed before the revision of this change.
-    private bool Existed(long change)
-    {
-        while (IsSameRevision(change, _history.Previous(change))) change = _history.Previous(change);
-        return _history[change].Before is not null;
-    }
+    private bool Counts(long change) => _history.KindOf(change) != ChangeKind.None;
 
     private HistoryPage Summarize(List<long> changes)
     {
@@ -123,12 +106,13 @@ internal sealed class HistoryQueries
             for (; i >= 0 && _history[changes[i]] is var change && change.Revision == revision; i--)
             {
                 if (change.Key < first) first = change.Key;
-                if (_state.Keys.After(changes[i], change.Key) is null) deleted++;
-                else if (Existed(changes[i])) changed++;
+                var kind = _history.KindOf(changes[i]);
+                if (kind == ChangeKind.Deleted) deleted++;
+                else if (kind == ChangeKind.Changed) changed++;
                 else created++;
             }
 
-            var entry = EntryOf(_state, revision, first);
+            var entry = EntryOf(revision, _state.StampOf(revision), first);
             if (!Fits(entries.Count, HistoryCodec.SizeOf(entry)))
                 return new HistoryPage { Entries = entries, Omitted = revision };
             entries.Add(entry with { Created = created, Changed = changed, Deleted = deleted });

@@ -86,7 +86,7 @@ internal sealed class KeySpace
         var before = _keys.Record(slot);
         Digest -= DigestOf(before);
         _leases.Release(slot, before.Fields.Lease);
-        var change = History.Add(revision, before.Key.Span, _keys.Change(slot), before);
+        var change = History.Add(revision, before.Key.Span, _keys.Change(slot), before, deletes: true);
         Changed.Deleting(slot, History, change);
         _keys.Delete(slot, change);
     }

@@ -21,6 +21,8 @@ internal sealed class CheckpointWriter : ReceiveActor
     // A throttled checkpoint sleeps this many times as long as it works, so it takes a tenth of a core.
     private const int PauseFactor = 9;
 
+    private static readonly TimeSpan HistoryPatience = TimeSpan.FromSeconds(5);
+
     private readonly string _path, _replica;
     private readonly CheckpointSetup? _setup;
     private CheckpointFile? _file;
@@ -57,9 +59,10 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     /// <summary>
     /// Commit the checkpoint. <c>Hurries</c> means that the next one follows soon: the syncs are not throttled, and the
-    /// write-ahead log keeps its length until then or until <see cref="MoveLog"/>.
+    /// write-ahead log keeps its length until then or until <see cref="MoveLog"/>. The commit first waits a while for
+    /// <c>History</c>, without which a restart would lose the history files.
     /// </summary>
-    public sealed record Finish(CheckpointHead Head, bool Hurries = false);
+    public sealed record Finish(CheckpointHead Head, bool Hurries = false, Task? History = null);
 
     /// <summary>Asks for the next part.</summary>
     public sealed class More
@@ -143,6 +146,7 @@ internal sealed class CheckpointWriter : ReceiveActor
             var bytes = 0L;
             var isDone = Tried(() =>
             {
+                if (finish.History is { } history) Task.WaitAny([history], HistoryPatience);
                 _file!.Finish(finish.Head, finish.Hurries);
                 if (_isAnew)
                 {

@@ -93,6 +93,9 @@ public sealed class DataFolder : IDisposable
     /// <summary>R10: whether the replica is restarting from a state that it has just received.</summary>
     internal bool HasPeerState { get; set; }
 
+    /// <summary>R13: the latest work on the history files. Only the replica's actor sets it.</summary>
+    internal Task HistoryWork { get; set; } = Task.CompletedTask;
+
     /// <summary>R11: whether this replica replaces one that lost its data, so a cluster already existed.</summary>
     public bool IsSuccessor => _retirement.HasHappened;
 
@@ -249,6 +252,7 @@ public sealed class DataFolder : IDisposable
     public void Dispose()
     {
         lock (_using) _isClosed = true;
+        Task.WaitAny(HistoryWork);
         JournalFile.Close(Journal);
         _lock.Dispose();
     }

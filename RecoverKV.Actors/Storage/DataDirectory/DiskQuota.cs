@@ -2,6 +2,7 @@ using System.Globalization;
 using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Actors.Storage.HistoryFiles;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -26,6 +27,12 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     /// <summary>Null on a node that cannot have key spaces.</summary>
     public ISharedVolume? Shared { get; init; }
+
+    /// <summary>The node's history files, which count as free space.</summary>
+    public HistoryDisk? History { get; init; }
+
+    /// <summary>What the quota left for this replica's history files at the last check.</summary>
+    public long MaxHistoryBytes { get; private set; } = quota / 2 ?? long.MaxValue;
 
     /// <summary>The <see cref="VolumeShare.Spare"/> of the last check, if the volume is shared.</summary>
     public long? Spare { get; private set; }
@@ -62,6 +69,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var (volume, limit) = (new Volume(directory), share ?? quota ?? long.MaxValue);
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
         var ((used, quarantined), before) = (Used(), ForCheckpoint(most));
+        if (Shared is null) History?.GiveWay(Sharers * (3 * reserve + before));
         var shared = Shared?.Claim(used, () => ForCheckpoint(most) + ForJournal(), most);
         var free = share is null ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         // What a checkpoint writes or releases between the measurements must not count twice.
@@ -72,7 +80,8 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
             ? (limit - used, "recoverkv.quota.disk")
             : (limit - used + quarantined, "the key space's share");
         // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
-        var available = Math.Min(left, (free + (shared?.Kept ?? 0)) / Sharers) - needed;
+        var available = Math.Min(left, (free + (shared?.Kept ?? 0) + (History?.Bytes ?? 0)) / Sharers) - needed;
+        if (share is null) MaxHistoryBytes = Math.Max(0, left - needed) / 2;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
         var floor = Math.Max(Sharers * needed, shared?.Floor ?? 0);
         (IsLimitedByShare, Spare) = (share is not null && free >= floor, shared?.Spare);
@@ -93,9 +102,11 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         return DriveInfo.GetDrives().Any(d => d.Name == path);
     }
 
-    /// <summary>Deletes the reserve file if the volume is full. Call it before the first write.</summary>
+    /// <summary>Deletes the history files and the reserve file if the volume is full. Call it before the first
+    /// write.</summary>
     internal static void GiveBack(string directory)
     {
+        if (new Volume(directory).AvailableFreeSpace < MinReserve) HistoryDirectory.Delete(directory);
         var reserve = new FileInfo(Path.Combine(directory, ReserveName));
         if (reserve.Exists && new Volume(directory).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
     }

@@ -19,6 +19,6 @@ internal interface ISharedVolume
     /// <param name="fileBytes">The estimated maximum size of its checkpoint file.</param>
     VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0);
 
-    /// <summary>Whether so many more bytes would put kept data at risk.</summary>
+    /// <summary>Whether so many more bytes would put kept data at risk. History files make way for them.</summary>
     bool WouldEvict(long bytes);
 }

@@ -14,6 +14,10 @@ internal static class OwnThread
     public static Task<T> Run<T>(Func<T> work, CancellationToken cancellation = default) =>
         Task.Factory.StartNew(work, cancellation, TaskCreationOptions.HideScheduler, Threads);
 
+    /// <summary>The same once a task has ended, in whatever way.</summary>
+    public static Task After(Task previous, Action work) =>
+        previous.ContinueWith(_ => work(), CancellationToken.None, TaskContinuationOptions.HideScheduler, Threads);
+
     /// <inheritdoc cref="Run{T}"/>
     public static Task Run(Action work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, Threads);

@@ -40,6 +40,7 @@ internal static class FiguresCodec
         writer.Bool(28, figures.PoolFaults is not null);
         foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
         if (figures.Memory is { } memory) Write(writer, 31, memory);
+        if (figures.History is { } history) Write(writer, 30, history);
         writer.End(mark);
     }
 
@@ -74,10 +75,26 @@ internal static class FiguresCodec
             ReadsByMajority = m.Bool(25),
             TakesWrites = m.Int(26) switch { 1 => true, 2 => false, _ => null },
             SlowMajority = m.Int(27),
+            History = m.Message(30, DecodeHistory),
             Memory = m.Message(31, DecodeMemory),
             SlowMembers = m.Messages(19, DecodeSlowMember, ClientLimits.Nodes),
             PoolFaults = m.Bool(28) ? m.Messages(29, DecodeFault, ClientLimits.Nodes) : null,
         };
+    }
+
+    private static void Write(WireWriter writer, int field, HistoryFigures history)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, history.Revision);
+        writer.Int(2, history.Time?.ToUnixTimeSeconds() ?? 0);
+        writer.Int(3, history.DiskBytes);
+        writer.End(mark);
+    }
+
+    private static HistoryFigures DecodeHistory(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        return new HistoryFigures(m.Int(1), HistoryCodec.TimeOf(m.Int(2)), m.Int(3));
     }
 
     private static void Write(WireWriter writer, int field, MemoryFigures memory)

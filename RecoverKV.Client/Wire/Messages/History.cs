@@ -68,4 +68,9 @@ internal sealed record HistoryPage
     /// <inheritdoc cref="HistoryResult.CompactedRevision"/>
     /// <remarks>It is 0 if it equals <see cref="OldestRevision"/>.</remarks>
     public long Compacted { get; init; }
+
+    /// <summary>This page from memory, of a replica whose history files begin after a revision.</summary>
+    public HistoryPage Reaching(long revision, DateTimeOffset? time) => revision < OldestRevision
+        ? this with { OldestRevision = revision, OldestTime = time, Compacted = OldestRevision }
+        : this;
 }

@@ -36,6 +36,7 @@ internal static class SpaceText
             $"keys             {Figure(space, $"{space.Keys} at revision {space.Revision}")}",
             $"memory           {Figure(space, Size(space.UsedBytes))} of {Size(options.QuotaBytes)}",
             $"disk             {Size(space.DiskBytes)} of {Size(space.DiskReservedBytes)}",
+            $"history          {(space.OldestRevision is { } at ? StatusText.Reach(at, space.OldestTime) : Unknown)}",
             $"read p99         {Figure(space, Latency(space.ReadLatency))}",
             $"write p99        {Figure(space, Latency(space.WriteLatency))}",
             $"authentication   {Figure(space, space.IsAuthEnabled ? "enabled" : "disabled")}",
@@ -147,6 +148,8 @@ internal static class SpaceText
         json.WriteNumber("missingReplicas", space.MissingReplicas);
         WriteOrNull(json, "diskBytes", space.DiskBytes);
         WriteOrNull(json, "diskReservedBytes", space.DiskReservedBytes);
+        WriteOrNull(json, "oldestRevision", space.OldestRevision);
+        json.WriteString("oldestTime", StatusText.Show(space.OldestTime));
         WriteOrNull(json, "readP99Seconds", space.ReadLatency?.TotalSeconds);
         WriteOrNull(json, "writeP99Seconds", space.WriteLatency?.TotalSeconds);
         json.WriteObjects("replicas", space.Replicas, replica =>

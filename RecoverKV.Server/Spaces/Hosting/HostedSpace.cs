@@ -6,6 +6,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.HistoryFiles;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Archive.Uploading;
@@ -64,6 +65,9 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public ISharedVolume Volume => _disk;
+
+    /// <inheritdoc/>
+    public HistoryDisk HistoryDisk => _host.Disk.History;
 
     /// <inheritdoc/>
     public ArchiveFigures? Archive => Archiver?.Figures;

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Storage.HistoryFiles;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -97,12 +98,26 @@ internal sealed class KeptReplicas(
         foreach (var entry in unmeasured)
         {
             entry.IsPartial = !Directory.Exists(entry.Data);
+            DeleteHistory(entry);
             entry.Bytes = entry.IsPartial ? 0 : SpaceFiles.SizeOf(entry.Data);
         }
 
         if (unmeasured.Count > 0) _sizes = stopped.ToDictionary(entry => entry.Space.Id, entry => entry.Bytes ?? 0);
         Bytes = stopped.Sum(entry => entry.Bytes ?? 0);
         return stopped;
+    }
+
+    // An undo makes a new cluster, which cannot use these files.
+    private void DeleteHistory(Entry entry)
+    {
+        try
+        {
+            HistoryDirectory.Delete(entry.Data);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            log(new LoggedEvent(LogEvents.SpaceFailed, $"Cannot delete the history in {entry.Data}: {e.Message}"));
+        }
     }
 
     // Unlike SpaceFiles.List, this finds what an interrupted deletion has left.

@@ -5,13 +5,14 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.HistoryFiles;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>Counts what a node's spaces really need of its volume. The node is short when the next checkpoints of all
-/// would not fit. The spaces that grow are then full, which leaves the rest of the volume to the others. Kept data
-/// gives way first. Thread-safe, and the methods block on the disk.</summary>
+/// would not fit. The spaces that grow are then full, which leaves the rest of the volume to the others. History
+/// files give way first, and then kept data. Thread-safe, and the methods block on the disk.</summary>
 internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<LoggedEvent> log)
 {
     private const long MiB = 1024 * 1024, ToleratedGrowth = MiB;
@@ -21,6 +22,8 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     private long _used, _forCheckpoints;
     private int _sharers;
     private volatile bool _isShort;
+
+    public HistoryDisk History { get; } = new(settings.Data, settings.Quota.Sharers);
 
     /// <summary>The size of the running replicas' files.</summary>
     public long Used => Volatile.Read(ref _used);
@@ -35,7 +38,8 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     public long Capacity(long defaultBytes, long othersBytes)
     {
         Measure();
-        var real = SpaceDisk.CapacityOf(settings, Sharers, defaultBytes, othersBytes + kept.Bytes / Sharers);
+        var yielding = (kept.Bytes + History.Bytes) / Sharers;
+        var real = SpaceDisk.CapacityOf(settings, Sharers, defaultBytes, othersBytes + yielding);
         return (long)Math.Min(settings.Pool.DiskFactor * real, long.MaxValue / 2);
     }
 
@@ -50,11 +54,16 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     }
 
     /// <inheritdoc cref="ISharedVolume.WouldEvict"/>
-    public bool WouldEvict(long bytes) => kept.Expire() && Surplus() * Sharers < bytes;
+    public bool WouldEvict(long bytes)
+    {
+        History.GiveWay(Measure().Needed + bytes);
+        return kept.Expire() && Surplus() * Sharers < bytes;
+    }
 
-    /// <summary>Deletes kept data if that makes so many more bytes fit.</summary>
+    /// <summary>Deletes history files and kept data if that makes so many more bytes fit.</summary>
     public void MakeRoom(long bytes)
     {
+        History.GiveWay(Measure().Needed + bytes);
         if (Surplus() < bytes) kept.GiveWay(() => Shortfalls(bytes));
     }
 
@@ -85,14 +94,14 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     private (long Free, long Needed, long Total) Measure()
     {
         var volume = new Volume(settings.Data);
-        var (free, total) = (volume.AvailableFreeSpace, volume.TotalSize);
+        var (free, total) = (volume.AvailableFreeSpace + History.Bytes, volume.TotalSize);
         // A replica needs up to two reserves by itself. The fourth keeps the state from flapping.
         var needed = Sharers * (Volatile.Read(ref _forCheckpoints) + (_isShort ? 4 : 3) * DiskQuota.ReserveOf(total));
         if (free < needed + Math.Clamp(total / 8, 32 * MiB, 1024 * MiB))
         {
             needed -= Sharers * WrittenSinceClaims();
             // A checkpoint may have released its write-ahead log meanwhile, which its claim then includes again.
-            free = Math.Max(free, volume.AvailableFreeSpace);
+            free = Math.Max(free, volume.AvailableFreeSpace + History.Bytes);
         }
 
         Free = Math.Max(0, free + kept.Bytes - needed) / Sharers;

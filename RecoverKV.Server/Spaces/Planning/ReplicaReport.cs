@@ -28,6 +28,7 @@ internal sealed record ReplicaReport(Guid Space)
     public long ClaimedBytes { get; init; }
     public long Keys { get; init; }
     public long Revision { get; init; }
+    public HistoryFigures? History { get; init; }
     public long Uid { get; init; }
     public bool IsAuthEnabled { get; init; }
     public TimeSpan? ReadLatency { get; init; }
@@ -65,6 +66,7 @@ internal sealed record ReplicaReport(Guid Space)
             DiskBytes = figures.DiskBytes,
             Keys = status.Keys,
             Revision = status.Revision,
+            History = figures.History,
             Uid = status.Uid,
             IsAuthEnabled = isAuthEnabled,
             Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,

@@ -20,6 +20,8 @@ internal static class SpaceDescription
                 ? report.Problem
                 : survey.Nodes.GetValueOrDefault(node)?.Problem ?? "it has not started yet",
         }).ToList();
+        var history = reports.Values.Where(report => report.IsServing).Select(report => report.History)
+            .MinBy(figures => figures?.Revision);
         return new SpaceInfo
         {
             Name = space.Name,
@@ -48,6 +50,8 @@ internal static class SpaceDescription
             IsFull = leader?.Report.IsFull == true,
             Keys = best.Keys,
             Revision = best.Revision,
+            OldestRevision = history?.Revision,
+            OldestTime = history?.Time,
             IsAuthEnabled = best.IsAuthEnabled,
             Replicas = replicas,
         };

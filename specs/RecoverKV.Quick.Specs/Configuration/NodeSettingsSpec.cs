@@ -187,6 +187,7 @@ public class NodeSettingsSpec
         { "limits.transaction", "128", "1", s => Protocol(s).MaxTransactionOperations },
         { "history.keep-time", "5m", "8760h", s => Protocol(s).HistoryTime },
         { "history.keep-bytes", "auto", "0", s => Protocol(s).HistoryBytes },
+        { "history.keep-disk", "4GiB", "0", s => s.HistoryDiskBytes },
         { "batch.requests", "512", "1", s => Protocol(s).BatchRequests },
         { "batch.bytes", "256KiB", "1B", s => Protocol(s).BatchBytes },
         { "batch.in-flight", "4", "5", s => Protocol(s).BatchesInFlight },

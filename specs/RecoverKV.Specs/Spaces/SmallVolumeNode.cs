@@ -47,6 +47,9 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     public bool HasOpenJournals => Directory.GetDirectories($"{Data}/spaces")
         .Any(path => new FileInfo($"{path}/journal.db-wal") is { Exists: true, Length: > 0 });
 
+    public long HistoryBytes => new DirectoryInfo(Data).GetFiles("*.changes", SearchOption.AllDirectories)
+        .Sum(file => file.Exists ? file.Length : 0);
+
     public string Contact => $"127.0.0.1:{_port}";
 
     private string Data => $"/proc/{_shell.Id}/root{_folder.File("data")}";

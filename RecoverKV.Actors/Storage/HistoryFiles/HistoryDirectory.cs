@@ -1,0 +1,198 @@
+using System.Collections.Immutable;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage.HistoryFiles;
+
+/// <summary>
+/// R13: writes the directory <c>history</c>, which has the changes that left a replica's memory for their size. Its
+/// files hold consecutive revisions, because a revision is of no use without all later ones. Only
+/// <see cref="Files"/> and <see cref="Limit"/> are thread-safe.
+/// </summary>
+/// <remarks>
+/// The files are synced before each checkpoint is committed, and the <c>index</c> then names them with the checkpoint's
+/// uid. A replay repeats what came later. A checkpoint above that uid comes from a peer or from an older release. It
+/// may hide a client's compaction, so the files are deleted.
+/// </remarks>
+/// <param name="data">The replica's data directory.</param>
+/// <param name="replica">Its name in the journal.</param>
+/// <param name="disk">The node's space for history.</param>
+/// <param name="warn">Reports a loss.</param>
+internal sealed class HistoryDirectory(string data, string replica, HistoryDisk disk, Action<string> warn)
+{
+    // A file is the unit of eviction, and the most that an erasure rewrites.
+    private const long FilesPerLimit = 8, MaxFileBytes = 16 * 1024 * 1024;
+
+    private readonly string _path = Of(data);
+    private volatile ImmutableList<HistoryFile> _files = [];
+    private long _number, _uid;
+
+    // The files from this number on have unsynced bytes.
+    private long _unsynced;
+
+    /// <summary>Oldest first.</summary>
+    public ImmutableList<HistoryFile> Files => _files;
+
+    /// <summary>The size that the node's disk allows the files at present.</summary>
+    public long Limit => disk.LimitFor(Bytes);
+
+    private long Bytes => _files.Sum(file => file.Length);
+
+    private string IndexPath => Path.Combine(_path, "index");
+
+    public static string Of(string data) => Path.Combine(data, DirectoryContents.History);
+
+    /// <summary>Deletes the history of a data directory.</summary>
+    public static void Delete(string data)
+    {
+        if (Directory.Exists(Of(data))) Directory.Delete(Of(data), recursive: true);
+    }
+
+    /// <summary>Finds the files that continue the checkpoint at this uid.</summary>
+    public void Open(long uid)
+    {
+        _uid = uid;
+        if (File.Exists(IndexPath) && ReadIndex() is var index && index.Replica == replica && index.Uid >= uid)
+        {
+            _files = [.. index.Files.Select(f => new HistoryFile(_path, f.Number, f.After, f.Time, f.Last, f.Length))];
+            (_uid, _number) = (index.Uid, _files.LastOrDefault()?.Number ?? 0);
+            _unsynced = _number + 1;
+        }
+
+        // The oldest files may have been evicted since, and the newest may have grown.
+        Keep(_files.FindLastIndex(file => new FileInfo(file.Path) is var found
+            && (!found.Exists || found.Length < file.Length)) + 1);
+        if (_files is not [.., var last]) return;
+        foreach (var other in Directory.GetFiles(_path).Except(_files.Select(file => file.Path).Append(IndexPath)))
+            File.Delete(other);
+        using var handle = last.Open(access: FileAccess.Write);
+        RandomAccess.SetLength(handle, last.Length);
+    }
+
+    /// <summary>Notices evicted files, and deletes the oldest ones beyond a size.</summary>
+    public void Fit(long maxBytes)
+    {
+        var (first, bytes) = (0, Bytes);
+        while (first < _files.Count && (bytes > maxBytes || !File.Exists(_files[first].Path)))
+            bytes -= _files[first++].Length;
+        if (first > 0) Keep(first);
+    }
+
+    /// <summary>Adds the changes of a compaction. If some are missing before them, the older ones go.</summary>
+    public void Append(CompactedChanges changes, long maxBytes, CancellationToken stop)
+    {
+        Fit(maxBytes);
+        // A replay repeats compactions.
+        if (_files is [.., var last] && last.Last >= changes.Last) return;
+        if (_files is [.., var end] && end.Last != changes.After) Clear();
+        if (Limit == 0) return;
+        foreach (var (head, parts) in HistoryBlocks.Encode(changes, above: 0))
+        {
+            stop.ThrowIfCancellationRequested();
+            var file = _files.LastOrDefault();
+            if (file is null || file.Length >= Math.Min(MaxFileBytes, Math.Min(maxBytes, Limit) / FilesPerLimit))
+            {
+                if (file is null) PrivateFile.CreateDirectory(_path);
+                file = new HistoryFile(_path, ++_number, head.After, changes.StampOf(head.After).Time, head.After, 0);
+            }
+
+            _unsynced = Math.Min(_unsynced, file.Number);
+            var grown = Write(file, head.Last, parts);
+            _files = file.Length == 0 ? _files.Add(grown) : _files.SetItem(_files.Count - 1, grown);
+            disk.Report(_path, Bytes);
+            Fit(maxBytes);
+        }
+    }
+
+    /// <summary>Removes the changes up to this revision from the disk.</summary>
+    public void Erase(long revision)
+    {
+        if (_files.IsEmpty || _files[0].After >= revision) return;
+        Keep(_files.Count(file => file.Last <= revision));
+        if (_files is not [var old, ..] || old.After >= revision) return;
+        HistoryFile? rest = null;
+        using (var source = old.Open())
+        {
+            byte[] buffer = [];
+            foreach (var (head, offset) in HistoryBlocks.Heads(source, old.Length).Where(at => at.Head.Last > revision))
+            {
+                var changes = HistoryBlocks.Changes(source, head, offset, ref buffer);
+                rest ??= old with { After = revision, Time = changes.StampOf(revision).Time, Length = 0 };
+                foreach (var (block, parts) in HistoryBlocks.Encode(changes, revision))
+                    rest = Write(rest, block.Last, parts);
+            }
+        }
+
+        _files = _files.SetItem(0, rest ?? throw new FormatException($"{old.Path} lacks revision {old.Last}"));
+        _unsynced = Math.Min(_unsynced, rest.Number);
+        Sync(_uid);
+        File.Delete(old.Path);
+        Keep(0);
+    }
+
+    /// <summary>Erases the revisions that were written up to this Unix time.</summary>
+    public void Expire(long time) => Erase(new HistoryFilesReader(_files).LastRevisionAt(time));
+
+    /// <summary>Makes the files durable. They reflect all compactions up to this uid.</summary>
+    public void Sync(long uid)
+    {
+        _uid = Math.Max(_uid, uid);
+        if (_files.IsEmpty) return;
+        foreach (var file in _files.Where(file => file.Number >= _unsynced)) Flush(file);
+        DurableFiles.Write(IndexPath, HistoryBlocks.Frame(HistoryFileCodec.EncodeIndex(replica, _uid, _files)));
+        _unsynced = _number + 1;
+    }
+
+    /// <summary>Gives up the files that a failure has made useless.</summary>
+    public void Lose(Exception cause)
+    {
+        var lost = cause as HistoryLostException;
+        var kept = lost is null ? _files.Count : _files.FindIndex(file => file.Path == lost.File.Path) + 1;
+        if (lost is not null && kept == 0) return;
+        // The oldest file may have been evicted.
+        if (lost?.InnerException is not FileNotFoundException || kept > 1)
+            warn($"cannot use {lost?.File.Path ?? _path}: {cause.OneLine()}");
+        Keep(kept);
+    }
+
+    private void Clear() => Keep(_files.Count);
+
+    private void Keep(int first)
+    {
+        var old = _files.GetRange(0, first);
+        _files = _files.RemoveRange(0, first);
+        if (_files.IsEmpty) Delete(data);
+        else old.ForEach(file => File.Delete(file.Path));
+        disk.Report(_path, Bytes);
+    }
+
+    private static HistoryFile Write(HistoryFile file, long last, ReadOnlyMemory<byte>[] parts)
+    {
+        using var handle = file.Open(file.Length == 0 ? FileMode.Create : FileMode.Open, FileAccess.Write);
+        RandomAccess.Write(handle, parts, file.Length);
+        var length = parts.Sum(part => (long)part.Length);
+        // One large sync would delay those of the journal.
+        FileSync.TryWriteBack(handle, file.Path, file.Length, length, waits: false);
+        return file with { Last = last, Length = file.Length + length };
+    }
+
+    private static void Flush(HistoryFile file)
+    {
+        try
+        {
+            using var handle = file.Open(access: FileAccess.Write);
+            FileSync.Flush(handle, file.Path);
+        }
+        catch (FileNotFoundException)
+        {
+            // It has been evicted.
+        }
+    }
+
+    private (string Replica, long Uid, IndexEntry[] Files) ReadIndex()
+    {
+        using var file = File.OpenHandle(IndexPath);
+        byte[] buffer = [];
+        return HistoryFileCodec.DecodeIndex(HistoryBlocks.ReadFrame(file, 0, ref buffer));
+    }
+}
