@@ -165,6 +165,39 @@ public sealed class ConsoleHistorySpec(ConsoleNode node)
         }
     }
 
+    [Fact]
+    public async Task Versions_that_are_only_on_disk_are_shown_compared_and_returned_to()
+    {
+        const string key = "disk/k";
+        var small = new ConsoleNode { OwnSettings = "history { keep-time = 7d, keep-bytes = 1MiB }" };
+        await small.InitializeAsync();
+        try
+        {
+            var client = small.Client;
+            var from = (await client.PutAsync(key, "old")).Revision;
+            var to = (await client.PutAsync(key, "new")).Revision;
+            await Poll.UntilAsync(async () =>
+            {
+                await client.PutAsync("filler", new byte[512 * 1024]);
+                return (await client.GetHistoryAsync(new() { Limit = 1 })).CompactedRevision > to;
+            });
+
+            var changed = await small.CallAsync("compare", new { key, from, to });
+            var created = await small.CallAsync("compare", new { key, from = from - 1, to = from });
+            var old = await small.CallAsync("get", new { key, revision = from });
+            await small.CallAsync("revert", new KeyRevert.Revert(from, IsUndo: false, to, IsPreview: false, "disk/"));
+
+            Assert.Equal(["old", "new"], changed["lines"].Each("text"));
+            Assert.Null(created["from"]);
+            Assert.Equal(Convert.ToBase64String("old"u8), $"{old["item"]!["value"]}");
+            Assert.Equal("old", (await client.GetAsync(key)).Text);
+        }
+        finally
+        {
+            await small.DisposeAsync();
+        }
+    }
+
     private static KeyRevert.Revert Undo(string prefix, long revision) =>
         new(revision, IsUndo: true, Seen: revision, IsPreview: false, prefix);
 

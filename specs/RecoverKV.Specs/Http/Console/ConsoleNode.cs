@@ -24,6 +24,9 @@ public sealed class ConsoleNode : IAsyncLifetime
     /// <summary>A native client, which may write reserved keys.</summary>
     internal RecoverKvClient Client { get; private set; } = null!;
 
+    /// <summary>Further settings, for a spec that has a node of its own.</summary>
+    internal string OwnSettings { get; init; } = "";
+
     internal HttpClient ReadWrite { get; private set; } = null!;
 
     internal HttpClient ReadOnly { get; private set; } = null!;
@@ -73,6 +76,7 @@ public sealed class ConsoleNode : IAsyncLifetime
           members = ["a@127.0.0.1:{{_port}}"]
           data = "{{_nodes.Folder.Path.Replace('\\', '/')}}/a"
           durability = os
+          {{OwnSettings}}
           {{more}}
         }
         """));
