@@ -67,30 +67,34 @@ public sealed partial class RecoverKvClient
         RunAsync("compact", () => CompactWithFilesAsync(revision, cancellationToken));
 
     // The replicated state calls a revision compacted that is only in history files, and the replicas erase it anyway.
-    private async Task<bool> CompactWithFilesAsync(long revision, CancellationToken cancellation)
+    private async Task<WriteResult?> CompactWithFilesAsync(long revision, CancellationToken cancellation)
     {
-        var (deadline, hasOlder) = (Deadline, false);
+        var deadline = Deadline;
+        var isInFiles = revision > 1 && await IsInFilesAsync(revision, cancellation).ConfigureAwait(false);
+        try
+        {
+            return await DoAsync(new Compact(revision), deadline, cancellation).ConfigureAwait(false);
+        }
+        catch (CompactedException) when (isInFiles)
+        {
+            return null;
+        }
+    }
+
+    // The compaction may erase a secret, so no failure of this question keeps it from being sent.
+    private async Task<bool> IsInFilesAsync(long revision, CancellationToken cancellation)
+    {
+        var replica = new FurthestReplica(() => new(Map, _core.PendingRequests, _clock, _options.Deadline / 4, null));
         try
         {
             var query = new HistoryQuery(HistoryQuestion.Window, After: revision - 1);
-            hasOlder = revision > 1
-                && (await History.AskAsync(KeyRange.All, query, cancellation).ConfigureAwait(false)).Page is var page
-                && page.OldestRevision < revision && revision <= page.Compacted;
+            var (page, _) = await new HistoryReader(replica.ReadAsync).AskAsync(KeyRange.All, query, cancellation)
+                .ConfigureAwait(false);
+            return page.OldestRevision < revision && revision <= page.Compacted;
         }
-        catch (NotDoneException e) when (e.IsUnsupported || e is AccessDeniedException)
+        catch (NotDoneException)
         {
-            // The compaction has the better error, or needs no such node.
+            return false;
         }
-
-        try
-        {
-            await DoAsync(new Compact(revision), deadline, cancellation).ConfigureAwait(false);
-        }
-        catch (CompactedException) when (hasOlder)
-        {
-            // It has erased the files.
-        }
-
-        return hasOlder;
     }
 }

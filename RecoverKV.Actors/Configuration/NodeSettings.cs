@@ -127,6 +127,9 @@ public sealed partial record NodeSettings
 
     internal TimeSpan HistoryTime => Protocol.HistoryTime;
 
+    /// <summary>The maximum size of the key history in memory.</summary>
+    internal long HistoryBytes => Protocol.HistoryBytes;
+
     /// <summary>The maximum size of a replica's history files.</summary>
     internal long HistoryDiskBytes { get; init; }
 
@@ -275,7 +278,7 @@ public sealed partial record NodeSettings
             },
             Memory = memory,
             Quota = quota,
-            HistoryDiskBytes = read.Size("history.keep-disk", 0, 1024L * 1024 * 1024 * 1024),
+            HistoryDiskBytes = Math.Sign(history) * read.Size("history.keep-disk", 0, 1024L * 1024 * 1024 * 1024),
             HasAutoQuota = read.IsAuto("quota.memory"),
             Checkpoint = new CheckpointSettings(
                 read.Int("checkpoint.writes", 1000, 1_000_000_000),

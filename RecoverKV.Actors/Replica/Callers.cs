@@ -153,9 +153,9 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     }
 
     /// <summary>Sends a page of a scan at once.</summary>
-    public void Send(ICaller to, ScanReply page, IActorRef sender)
+    public void Send(ICaller to, ScanReply page, IActorRef sender, bool isAudited = true)
     {
-        var caller = Audited(to, page.Error, page.Text);
+        var caller = isAudited ? Audited(to, page.Error, page.Text) : (Caller)to;
         if (caller.Link is ClientConnection connection
             && !connection.HasMemoryFor(HistoryCodec.SizeOf(page.History)
                 + page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
@@ -14,7 +15,8 @@ namespace RecoverKV.Actors.Replica;
 /// it.</summary>
 internal sealed class DiskHistory
 {
-    // Changes that have waited so long for the disk are given up.
+    // Changes are given up if so many bytes wait behind the ones being written, or the disk stalls for so long.
+    private const long MinBacklogBytes = 32 * 1024 * 1024;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FitInterval = TimeSpan.FromSeconds(2), MaxExpiryInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -27,7 +29,7 @@ internal sealed class DiskHistory
     private readonly CancellationToken _stop;
     private readonly HistoryDirectory _directory;
     private readonly Queue<Spill> _spills = new();
-    private long _maxBytes, _fittedAt, _expiredAt, _warnedAt;
+    private long _maxBytes, _fittedAt, _expiredAt, _warnedAt, _progressAt;
 
     /// <summary>Starts from the state of a checkpoint, before the replay.</summary>
     public DiskHistory(
@@ -35,10 +37,10 @@ internal sealed class DiskHistory
         ILoggingAdapter log, CancellationToken stop)
     {
         (_state, _folder, _settings, Disk, _time, _log, _stop) = (state, folder, settings, disk, time, log, stop);
-        _directory = new HistoryDirectory(folder.Path, folder.PersistenceId, disk, Warn);
+        _directory = new HistoryDirectory(folder.Path, folder.PersistenceId, disk, Warn) { Progressed = Progressed };
         _maxBytes = Math.Min(settings.HistoryDiskBytes, settings.Quota.Disk / 2 ?? long.MaxValue);
         var uid = state.Applied.Value;
-        Enqueue(() => _directory.Open(uid));
+        Enqueue(() => _directory.Open(uid), isVital: true);
         state.Compacting = OnCompacting;
     }
 
@@ -53,8 +55,8 @@ internal sealed class DiskHistory
     /// <summary>The size that the files can have at present.</summary>
     public long Limit => Math.Min(_maxBytes, _directory.Limit);
 
-    /// <summary>Whether there are files, or will be in a moment.</summary>
-    public bool IsInUse => !IsStalled && (_spills.Count > 0 || !Files.IsEmpty || !Work.IsCompleted);
+    /// <summary>Whether there are files, or may be in a moment.</summary>
+    public bool IsInUse => Work.IsCompleted ? !Files.IsEmpty : !IsStalled;
 
     /// <summary>How far back this replica reaches, as far as the disk has caught up.</summary>
     public HistoryFigures Figures => Files is [var first, ..] files && first.After < _state.Compacted
@@ -64,7 +66,7 @@ internal sealed class DiskHistory
     // It outlasts the actor, so that a restart waits for the work of its predecessor.
     private Task Work => _folder.HistoryWork;
 
-    private bool IsStalled => _spills.TryPeek(out var oldest) && _time.GetElapsedTime(oldest.At) > Patience;
+    private bool IsStalled => !Work.IsCompleted && _time.GetElapsedTime(Volatile.Read(ref _progressAt)) > Patience;
 
     // Revisions up to this Unix time are older than keep-time.
     private long Expired => _time.GetUtcNow().ToUnixTimeSeconds() - (long)_settings.HistoryTime.TotalSeconds;
@@ -80,7 +82,11 @@ internal sealed class DiskHistory
     }
 
     /// <summary>A reader has failed.</summary>
-    public void Lose(HistoryLostException cause) => Enqueue(() => _directory.Lose(cause));
+    public void ReadFailed(Exception cause)
+    {
+        if (cause is HistoryLostException) Enqueue(() => _directory.Lose(cause));
+        else _log.Write(LogEvents.DiskReadFailed, $"Cannot read the history files: {cause.OneLine()}");
+    }
 
     /// <summary>Makes the files durable for a checkpoint of the present state. The task never fails.</summary>
     public Task Sync()
@@ -94,7 +100,7 @@ internal sealed class DiskHistory
     public void Drain()
     {
         if (_spills.Count == 0) return;
-        Work.Wait(Patience);
+        while (!Work.IsCompleted && !IsStalled) Work.Wait(Patience / 50);
         Release();
     }
 
@@ -113,56 +119,74 @@ internal sealed class DiskHistory
 
     private void OnCompacting(long revision, bool isOwn)
     {
-        if (!isOwn || _state.StampOf(revision).Time <= Expired && revision > _state.Compacted)
+        var after = Math.Max(_state.Compacted, 1);
+        if (isOwn && revision <= after) return;
+        if (!isOwn || _maxBytes == 0 || _state.StampOf(revision).Time <= Expired)
         {
-            if (IsInUse || IsStalled) Enqueue(() => _directory.Erase(revision));
+            Enqueue(() => _directory.Erase(revision), isVital: true);
+            return;
         }
-        else if (revision > Math.Max(_state.Compacted, 1) && _maxBytes > 0 && !IsStalled)
+
+        Release();
+        var backlog = HeldBytes - (_spills.TryPeek(out var first) ? first.Bytes : 0);
+        var isTooSlow = IsStalled || backlog > Math.Max(MinBacklogBytes, 2 * _settings.HistoryBytes);
+        var (spill, maxBytes) = (new Spill(isTooSlow ? null : _state.History.Between(after, revision)), _maxBytes);
+        spill.Written = Enqueue(isVital: true, work: () =>
         {
-            var (changes, maxBytes) = (_state.History.Between(Math.Max(_state.Compacted, 1), revision), _maxBytes);
-            var spill = new Spill(_time.GetTimestamp(), changes.Bytes) { Changes = changes };
-            spill.Written = Enqueue(() =>
+            if (spill.Changes is { } changes)
             {
-                if (spill.Changes is { } waiting) _directory.Append(waiting, maxBytes, _stop);
-            });
-            _spills.Enqueue(spill);
-            HeldBytes += spill.Bytes;
-        }
+                _directory.Append(changes, maxBytes, _stop);
+                return;
+            }
+
+            Warn("the disk is too slow for the history files");
+            _directory.Clear();
+        });
+        _spills.Enqueue(spill);
+        HeldBytes += spill.Bytes;
     }
 
+    // The first spill stays in memory while it is being written.
     private void Release()
     {
-        while (_spills.TryPeek(out var oldest) && oldest.Written!.IsCompleted) Release(_spills.Dequeue());
-        if (!IsStalled || _spills.Last().Changes is null) return;
-        Warn($"the disk has not taken the changes within {Patience.TotalSeconds:0} s");
-        foreach (var spill in _spills) Release(spill);
+        while (_spills.TryPeek(out var oldest) && oldest.Written!.IsCompleted) HeldBytes -= _spills.Dequeue().Bytes;
+        if (!_spills.TryPeek(out var first) || HeldBytes == first.Bytes || !IsStalled) return;
+        foreach (var spill in _spills.Skip(1)) (spill.Changes, spill.Bytes) = (null, 0);
+        HeldBytes = first.Bytes;
     }
 
-    private void Release(Spill spill)
+    // The task never fails. If vital work does, the files may have a gap or a secret, so they go.
+    private Task Enqueue(Action work, bool isVital = false)
     {
-        if (spill.Changes is not null) HeldBytes -= spill.Bytes;
-        spill.Changes = null;
+        if (Work.IsCompleted) Progressed();
+        return _folder.HistoryWork = OwnThread.After(Work, () =>
+        {
+            if (_stop.IsCancellationRequested || Attempt(work) is not { } failure) return;
+            if (isVital || failure is HistoryLostException or SyncFailedException)
+                failure = Attempt(() => _directory.Lose(failure));
+            if (failure is not null) Warn(failure.OneLine());
+        });
     }
 
-    private Task Enqueue(Action work) => _folder.HistoryWork = OwnThread.After(Work, () =>
-    {
-        if (_stop.IsCancellationRequested) return;
-        if (Attempt(work) is { } failure && Attempt(() => _directory.Lose(failure)) is { } next)
-            Warn($"cannot delete its files: {next.OneLine()}");
-    });
-
-    private static Exception? Attempt(Action work)
+    [SuppressMessage("Design", "CA1031", Justification = "No failure may cost more than history.")]
+    private Exception? Attempt(Action work)
     {
         try
         {
             work();
             return null;
         }
-        catch (Exception e) when (HistoryFile.IsLoss(e) || e is OperationCanceledException)
+        catch (Exception e)
         {
             return e is OperationCanceledException ? null : e;
         }
+        finally
+        {
+            Progressed();
+        }
     }
+
+    private void Progressed() => Volatile.Write(ref _progressAt, _time.GetTimestamp());
 
     // On any thread.
     private void Warn(string cause)
@@ -170,13 +194,15 @@ internal sealed class DiskHistory
         var last = Volatile.Read(ref _warnedAt);
         if (last != 0 && _time.GetElapsedTime(last) < WarningInterval) return;
         Volatile.Write(ref _warnedAt, _time.GetTimestamp());
-        _log.Write(LogEvents.HistoryShortened, $"This replica loses older key history, but no data: {cause}");
+        _log.Write(LogEvents.HistoryShortened, $"This replica may lose older key history, but no data: {cause}");
     }
 
-    private sealed record Spill(long At, long Bytes)
+    private sealed class Spill(CompactedChanges? changes)
     {
-        /// <summary>Null once they are written or given up.</summary>
-        public CompactedChanges? Changes { get; set; }
+        /// <summary>Null if they are given up.</summary>
+        public CompactedChanges? Changes { get; set; } = changes;
+
+        public long Bytes { get; set; } = changes?.Bytes ?? 0;
 
         public Task? Written { get; set; }
     }

@@ -16,7 +16,7 @@ internal sealed class HistoryRequests(
     // Each holds a page from memory.
     private const int MaxWaiting = 16;
 
-    private readonly HashSet<(ICaller Caller, long Id)> _waiting = [];
+    private readonly Dictionary<(ICaller Caller, long Id), CancellationTokenSource> _waiting = [];
 
     /// <summary>What follows a read of the disk.</summary>
     public sealed record Step(Action Run);
@@ -25,52 +25,67 @@ internal sealed class HistoryRequests(
     {
         var (query, page) = (request.History!, reply.History!);
         if (!history.IsInUse) Send(caller, query, reply, page);
-        else if (!OlderPage.IsNeeded(query, page) && history.Figures is var reach)
-            Send(caller, query, reply, page.Reaching(reach.Revision, reach.Time));
-        else if (_waiting.Count == MaxWaiting) send(caller, Busy(request.Id));
+        else if (!OlderPage.IsNeeded(query, page)) SendAsItIs(caller, query, reply);
+        else if (query.Question == HistoryQuestion.Window)
+            history.Fit().PipeTo(self, success: () => new Step(() => SendAsItIs(caller, query, reply)));
         // A client repeats a request that takes long.
-        else if (_waiting.Add((caller, request.Id)))
-        {
-            var older = new OlderPage(request.Range.Detach(), query, page, reply.Revision, core.Options.AnswerBytes);
-            Read(older.Read, () =>
-            {
-                if (older.ReadMemory(core.State)) Read(older.ReadLater, Finish);
-                else Finish();
-            });
-
-            void Read(Action<IReadOnlyList<HistoryFile>, CancellationToken> read, Action then) =>
-                ReadAsync(read).PipeTo(self, success: () => new Step(then), failure: e => new Step(() => Fail(e)));
-
-            void Finish()
-            {
-                _waiting.Remove((caller, request.Id));
-                if (older.Lost is { } lost) history.Lose(lost);
-                if (older.Result() is { } result) Send(caller, query, reply, result);
-                else send(caller, Busy(request.Id));
-            }
-
-            void Fail(Exception cause)
-            {
-                _waiting.Remove((caller, request.Id));
-                if (cause.GetBaseException() is not OperationCanceledException) history.Lose(LossIn(cause));
-                send(caller, Busy(request.Id));
-            }
-        }
+        else if (!_waiting.ContainsKey((caller, request.Id))) Read(caller, request, reply);
     }
 
-    private static HistoryLostException LossIn(Exception cause) =>
-        cause as HistoryLostException ?? cause.InnerException as HistoryLostException
-        ?? throw new InvalidOperationException("reading the history files has failed", cause);
+    /// <summary>Stops the reads of a client that has disconnected.</summary>
+    public void Cancel(ICaller caller)
+    {
+        foreach (var (request, reading) in _waiting)
+            if (request.Caller == caller) reading.Cancel();
+    }
 
     private static ScanReply Busy(long id) => new(id, ReadStatus.Busy, [], default);
 
-    private async Task ReadAsync(Action<IReadOnlyList<HistoryFile>, CancellationToken> read)
+    private void SendAsItIs(ICaller caller, HistoryQuery query, ScanReply reply)
+    {
+        var reach = history.Figures;
+        Send(caller, query, reply, reply.History!.Reaching(reach.Revision, reach.Time));
+    }
+
+    private void Read(ICaller caller, ScanRequest request, ScanReply reply)
+    {
+        if (_waiting.Count == MaxWaiting)
+        {
+            send(caller, Busy(request.Id));
+            return;
+        }
+
+        var reading = _waiting[(caller, request.Id)] = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var older = new OlderPage(
+            request.Range.Detach(), request.History!, reply.History!, reply.Revision, core.Options.AnswerBytes);
+        Run(older.Read, () =>
+        {
+            if (older.ReadMemory(core.State)) Run(older.ReadLater, () => End(older.Result(), older.Lost));
+            else End(older.Result(), older.Lost);
+        });
+
+        void Run(Action<IReadOnlyList<HistoryFile>, CancellationToken> read, Action then) =>
+            ReadAsync(read, reading.Token).PipeTo(
+                self, success: () => new Step(then),
+                failure: e => new Step(() => End(null, (e as AggregateException)?.InnerException ?? e)));
+
+        void End(HistoryPage? page, Exception? failure)
+        {
+            _waiting.Remove((caller, request.Id));
+            reading.Dispose();
+            if (failure is not (null or OperationCanceledException)) history.ReadFailed(failure);
+            if (page is null) send(caller, Busy(request.Id));
+            else Send(caller, request.History!, reply, page);
+        }
+    }
+
+    private async Task ReadAsync(Action<IReadOnlyList<HistoryFile>, CancellationToken> read, CancellationToken end)
     {
         await history.Fit().ConfigureAwait(false);
-        await history.Disk.Readers.WaitAsync(stop).ConfigureAwait(false);
+        await history.Disk.Readers.WaitAsync(end).ConfigureAwait(false);
         try
         {
-            await OwnThread.Run(() => read(history.Files, stop)).ConfigureAwait(false);
+            await OwnThread.Run(() => read(history.Files, end)).ConfigureAwait(false);
         }
         finally
         {

@@ -237,7 +237,12 @@ internal sealed partial class ReplicaActor
                 _transactions.Continue(step);
                 break;
             case ClientConnection.Gone:
-                foreach (var gone in _callers.Gone(Sender)) _core.EndWatches(gone);
+                foreach (var gone in _callers.Gone(Sender))
+                {
+                    _core.EndWatches(gone);
+                    _historyRequests.Cancel(gone);
+                }
+
                 break;
             case Inspect:
                 Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle, _core.IsResting));

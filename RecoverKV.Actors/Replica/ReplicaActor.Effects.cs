@@ -65,6 +65,10 @@ internal sealed partial class ReplicaActor
                 case Effect.AnswerScan { HistoryRequest: { } request, Reply.History: not null } scan:
                     _historyRequests.Serve(scan.Caller, request, scan.Reply);
                     break;
+                // A command asks whether it may offer an undo, which is no attempt at anything.
+                case Effect.AnswerScan { HistoryRequest.History.AsWriter: true } scan:
+                    _callers.Send(scan.Caller, scan.Reply, _gateway, isAudited: false);
+                    break;
                 case Effect.AnswerScan scan:
                     Answer(scan.Caller, scan.Reply);
                     break;

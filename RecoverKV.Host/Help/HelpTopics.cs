@@ -139,9 +139,11 @@ internal static class HelpTopics
             Deleted keys are included. Standard error says how far back the history reaches. Exits with code 1 if it
             has no change of these keys.
 
-            With --from, no cluster is needed.
+            At a terminal, a long run of one user's revisions is one line, FIRST..LAST, which `revert --revision`
+            accepts. With --from, no cluster is needed.
             """,
             "recoverkv history config/app --diff",
+            "recoverkv history config/ --prefix --since 2h --by alice",
             "recoverkv history config/ --prefix --revision 42",
             "recoverkv history config/ --prefix --from s3://backups/kv"),
         "revert" => new(
@@ -230,7 +232,8 @@ internal static class HelpTopics
         "lease" => new(
             """
             A lease has a time to live (TTL) and expires unless it is renewed. Attach keys to it with `put --lease ID`.
-            They are deleted when the lease expires or is revoked. Lease IDs are decimal numbers.
+            They are deleted when the lease expires or is revoked. Lease IDs are printed in decimal. 0x10 and
+            etcdctl's 16 hexadecimal digits are accepted too.
             """,
             "recoverkv lease grant 30s --id 7",
             "recoverkv put service/web1 10.0.0.7:80 --lease 7",

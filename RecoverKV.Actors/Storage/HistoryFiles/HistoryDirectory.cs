@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.Storage.HistoryFiles;
 /// <see cref="Files"/> and <see cref="Limit"/> are thread-safe.
 /// </summary>
 /// <remarks>
-/// The files are synced before each checkpoint is committed, and the <c>index</c> then names them with the checkpoint's
+/// The files are synced before each checkpoint is committed, and an index then names them with the checkpoint's
 /// uid. A replay repeats what came later. A checkpoint above that uid comes from a peer or from an older release. It
 /// may hide a client's compaction, so the files are deleted.
 /// </remarks>
@@ -20,6 +20,8 @@ namespace RecoverKV.Actors.Storage.HistoryFiles;
 /// <param name="warn">Reports a loss.</param>
 internal sealed class HistoryDirectory(string data, string replica, HistoryDisk disk, Action<string> warn)
 {
+    private const string IndexName = "changes.index";
+
     // A file is the unit of eviction, and the most that an erasure rewrites.
     private const long FilesPerLimit = 8, MaxFileBytes = 16 * 1024 * 1024;
 
@@ -36,16 +38,22 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
     /// <summary>The size that the node's disk allows the files at present.</summary>
     public long Limit => disk.LimitFor(Bytes);
 
+    /// <summary>Called after each block that is written, and each file that is synced.</summary>
+    public Action? Progressed { get; init; }
+
     private long Bytes => _files.Sum(file => file.Length);
 
-    private string IndexPath => Path.Combine(_path, "index");
+    private string IndexPath => Path.Combine(_path, IndexName);
 
     public static string Of(string data) => Path.Combine(data, DirectoryContents.History);
 
-    /// <summary>Deletes the history of a data directory.</summary>
+    /// <summary>Deletes the history of a data directory. An operator may have other files under that name.</summary>
     public static void Delete(string data)
     {
-        if (Directory.Exists(Of(data))) Directory.Delete(Of(data), recursive: true);
+        if (new DirectoryInfo(Of(data)) is not { Exists: true } directory) return;
+        foreach (var file in directory.GetFiles($"{IndexName}*").Concat(directory.GetFiles(HistoryFile.Pattern)))
+            DurableFiles.WhenClosed(file.Delete);
+        if (directory.LinkTarget is null && !directory.EnumerateFileSystemInfos().Any()) directory.Delete();
     }
 
     /// <summary>Finds the files that continue the checkpoint at this uid.</summary>
@@ -63,7 +71,7 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
         Keep(_files.FindLastIndex(file => new FileInfo(file.Path) is var found
             && (!found.Exists || found.Length < file.Length)) + 1);
         if (_files is not [.., var last]) return;
-        foreach (var other in Directory.GetFiles(_path).Except(_files.Select(file => file.Path).Append(IndexPath)))
+        foreach (var other in Directory.GetFiles(_path, HistoryFile.Pattern).Except(_files.Select(file => file.Path)))
             File.Delete(other);
         using var handle = last.Open(access: FileAccess.Write);
         RandomAccess.SetLength(handle, last.Length);
@@ -107,26 +115,21 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
     /// <summary>Removes the changes up to this revision from the disk.</summary>
     public void Erase(long revision)
     {
-        if (_files.IsEmpty || _files[0].After >= revision) return;
+        if (_files.IsEmpty || _files[0].After > revision) return;
         Keep(_files.Count(file => file.Last <= revision));
-        if (_files is not [var old, ..] || old.After >= revision) return;
-        HistoryFile? rest = null;
-        using (var source = old.Open())
+        if (_files is not [var old, ..] || old.After > revision) return;
+        try
         {
-            byte[] buffer = [];
-            foreach (var (head, offset) in HistoryBlocks.Heads(source, old.Length).Where(at => at.Head.Last > revision))
-            {
-                var changes = HistoryBlocks.Changes(source, head, offset, ref buffer);
-                rest ??= old with { After = revision, Time = changes.StampOf(revision).Time, Length = 0 };
-                foreach (var (block, parts) in HistoryBlocks.Encode(changes, revision))
-                    rest = Write(rest, block.Last, parts);
-            }
+            if (CopyAbove(old, revision) is not { } rest) return;
+            (_files, _unsynced) = (_files.SetItem(0, rest), Math.Min(_unsynced, rest.Number));
+        }
+        catch (Exception e) when (HistoryFile.IsLoss(e))
+        {
+            throw new HistoryLostException(old, e);
         }
 
-        _files = _files.SetItem(0, rest ?? throw new FormatException($"{old.Path} lacks revision {old.Last}"));
-        _unsynced = Math.Min(_unsynced, rest.Number);
         Sync(_uid);
-        File.Delete(old.Path);
+        old.Delete();
         Keep(0);
     }
 
@@ -155,33 +158,54 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
         Keep(kept);
     }
 
-    private void Clear() => Keep(_files.Count);
+    public void Clear() => Keep(_files.Count);
+
+    // Null if the file has nothing to erase. One that begins within the revision needs another number for a new name.
+    private HistoryFile? CopyAbove(HistoryFile old, long revision)
+    {
+        using var source = old.Open();
+        var (rest, buffer) = ((HistoryFile?)null, Array.Empty<byte>());
+        foreach (var (index, (head, offset)) in HistoryBlocks.Heads(source, old.Length).Index())
+        {
+            if (head.Last <= revision) continue;
+            var changes = HistoryBlocks.Changes(source, head, offset, ref buffer);
+            if (index == 0 && changes.All().First().Revision > revision) return null;
+            var number = old.After == revision ? old.Number - 1 : old.Number;
+            rest ??= new HistoryFile(_path, number, revision, changes.StampOf(revision).Time, revision, 0);
+            foreach (var (block, parts) in HistoryBlocks.Encode(changes, revision))
+                rest = Write(rest, block.Last, parts);
+        }
+
+        return rest ?? throw new FormatException($"it lacks revision {old.Last}");
+    }
 
     private void Keep(int first)
     {
         var old = _files.GetRange(0, first);
         _files = _files.RemoveRange(0, first);
         if (_files.IsEmpty) Delete(data);
-        else old.ForEach(file => File.Delete(file.Path));
+        else old.ForEach(file => file.Delete());
         disk.Report(_path, Bytes);
     }
 
-    private static HistoryFile Write(HistoryFile file, long last, ReadOnlyMemory<byte>[] parts)
+    private HistoryFile Write(HistoryFile file, long last, ReadOnlyMemory<byte>[] parts)
     {
         using var handle = file.Open(file.Length == 0 ? FileMode.Create : FileMode.Open, FileAccess.Write);
         RandomAccess.Write(handle, parts, file.Length);
         var length = parts.Sum(part => (long)part.Length);
         // One large sync would delay those of the journal.
         FileSync.TryWriteBack(handle, file.Path, file.Length, length, waits: false);
+        Progressed?.Invoke();
         return file with { Last = last, Length = file.Length + length };
     }
 
-    private static void Flush(HistoryFile file)
+    private void Flush(HistoryFile file)
     {
         try
         {
             using var handle = file.Open(access: FileAccess.Write);
             FileSync.Flush(handle, file.Path);
+            Progressed?.Invoke();
         }
         catch (FileNotFoundException)
         {

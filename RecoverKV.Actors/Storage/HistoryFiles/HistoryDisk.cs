@@ -77,7 +77,7 @@ internal sealed class HistoryDisk(string data, int nodes)
                 Set(directory, _sizes.GetValueOrDefault(directory) - oldest.Length);
                 oldest.Delete();
             }
-            catch (Exception e) when (HistoryFile.IsLoss(e))
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 // Files that cannot be deleted are not free space.
                 Set(directory, 0);

@@ -7,19 +7,38 @@ namespace RecoverKV.Actors.Storage.HistoryFiles;
 internal sealed record HistoryFile(string Directory, long Number, long After, uint Time, long Last, long Length)
     : IndexEntry(Number, After, Time, Last, Length)
 {
-    public const string Pattern = "*.changes";
+    public const string Pattern = "0??????????????????-*.changes";
+
+    private const int InputOutputError = 5, Attempts = 20;
 
     /// <summary>The names of older files sort first.</summary>
-    public string Path => System.IO.Path.Combine(Directory, $"{After:D19}-{Number:D10}{Pattern[1..]}");
+    public string Path => System.IO.Path.Combine(Directory, $"{After:D19}-{Number:D10}.changes");
 
-    public SafeFileHandle Open(FileMode mode = FileMode.Open, FileAccess access = FileAccess.Read) =>
-        File.OpenHandle(Path, mode, access, FileShare.ReadWrite | FileShare.Delete);
+    /// <summary>Whether a failure means that a file is missing or damaged. Others, such as a lack of file descriptors,
+    /// may pass.</summary>
+    public static bool IsLoss(Exception e) => e is FormatException or FileNotFoundException
+        or DirectoryNotFoundException or IOException { HResult: InputOutputError };
 
-    /// <summary>Whether an exception means that a file is missing, damaged or unusable.</summary>
-    public static bool IsLoss(Exception e) => e is IOException or UnauthorizedAccessException or FormatException;
+    /// <summary>Opens it, and tries again for two seconds after a failure that may pass.</summary>
+    public SafeFileHandle Open(FileMode mode = FileMode.Open, FileAccess access = FileAccess.Read)
+    {
+        for (var attempt = 1; ; attempt++, Thread.Sleep(100))
+        {
+            try
+            {
+                return File.OpenHandle(Path, mode, access, FileShare.ReadWrite | FileShare.Delete);
+            }
+            catch (IOException e) when (attempt < Attempts && !IsLoss(e))
+            {
+                // For example, a virus scanner has it open.
+            }
+        }
+    }
+
+    public void Delete() => DurableFiles.WhenClosed(() => File.Delete(Path));
 }
 
-/// <summary>A history file cannot be read, which makes the older ones useless too.</summary>
+/// <summary>A history file is missing or damaged, which makes the older ones useless too.</summary>
 internal sealed class HistoryLostException(HistoryFile file, Exception cause) : IOException(cause.Message, cause)
 {
     public HistoryFile File => file;

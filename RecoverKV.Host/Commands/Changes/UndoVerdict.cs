@@ -23,7 +23,6 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
     {
         var (range, isPlan) = (edit.Range, edit.First == 0);
         var denied = new UndoVerdict($"`revert` needs the permission to read and write {KeyText.Of(range)}");
-        // Asking anyway would add a refusal to the audit log.
         if (edit.IsUnreadable) return denied;
         try
         {

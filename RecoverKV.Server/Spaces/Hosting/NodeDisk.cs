@@ -56,14 +56,14 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
     /// <inheritdoc cref="ISharedVolume.WouldEvict"/>
     public bool WouldEvict(long bytes)
     {
-        History.GiveWay(Measure().Needed + bytes);
+        ShortenHistory(bytes);
         return kept.Expire() && Surplus() * Sharers < bytes;
     }
 
     /// <summary>Deletes history files and kept data if that makes so many more bytes fit.</summary>
     public void MakeRoom(long bytes)
     {
-        History.GiveWay(Measure().Needed + bytes);
+        ShortenHistory(bytes);
         if (Surplus() < bytes) kept.GiveWay(() => Shortfalls(bytes));
     }
 
@@ -72,6 +72,13 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         MakeRoom(0);
         DiskQuota.GiveBack(settings.Data);
         kept.GiveWay(() => [Eviction.MinFree - Measure().Free], isStuck: true);
+    }
+
+    // A file that cannot fit anyway costs no history.
+    private void ShortenHistory(long bytes)
+    {
+        var (free, needed, _) = Measure();
+        History.GiveWay(needed + (bytes <= free + kept.Bytes - needed ? bytes : 0));
     }
 
     // The nodes of one volume all see a shortage, and each frees its part. Only this one knows of a planned file.

@@ -110,6 +110,44 @@ public sealed class HistoryFilesSpec : IDisposable
         Assert.False(Directory.Exists(Path));
     }
 
+    [Fact]
+    public async Task A_compaction_erases_the_whole_of_a_revision_that_spans_files()
+    {
+        _kit.MaxBytes = 2 << 20;
+        foreach (var key in "abcd") _kit.Put($"{key}", key == 'd' ? "leaked-secret" : Large);
+        var deleted = _kit.Delete(KeyRange.All);
+        var later = _kit.Spill("a", "new");
+        Assert.Contains(_kit.Directory.Files, file => file.After == deleted && file.Last == later);
+
+        _kit.Compact(deleted, isOwn: false);
+        _kit.Compact(deleted, isOwn: false);
+
+        Assert.False(FilesContain("leaked-secret"u8));
+        Assert.Equal([$"a @ new@{later}"], await ChangesAsync(KeyRange.All, deleted, later));
+    }
+
+    [Fact]
+    public void Other_files_in_the_directory_stay()
+    {
+        _kit.Spill("a", "1");
+        var notes = System.IO.Path.Combine(Path, "notes.changes");
+        File.WriteAllText(notes, "mine");
+
+        _kit.Reopen();
+
+        Assert.Equal([notes], Directory.GetFiles(Path));
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_opened_for_a_while_is_no_loss()
+    {
+        _kit.Spill("a", "1");
+        using (File.OpenHandle(_kit.Directory.Files[0].Path, share: FileShare.None))
+            await Assert.ThrowsAsync<IOException>(() => _kit.Reader.ListAsync(new(), default));
+
+        Assert.Single((await _kit.Reader.ListAsync(new(), default)).Entries);
+    }
+
     [Theory]
     [InlineData(50, "replica", 1)]
     [InlineData(51, "replica", 0)]
