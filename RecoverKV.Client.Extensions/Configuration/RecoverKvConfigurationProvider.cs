@@ -16,6 +16,9 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     // A refusal lasts until an operator acts, and each attempt is an entry in the nodes' audit log.
     private static readonly TimeSpan RefusalDelay = TimeSpan.FromSeconds(10);
 
+    // No UTF-8 text has this byte. `recoverkv apply` writes it as a null value, and before a slash within a name.
+    private const byte Mark = 0xFF;
+
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource<Exception?> _firstRead = new();
     private readonly Lock _gate = new();
@@ -74,8 +77,18 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
 
     public override string ToString() => $"{nameof(RecoverKvConfigurationProvider)} for '{_prefix}'";
 
-    private static SortedDictionary<Key, string> ValuesOf(RangeResult snapshot) =>
-        new(snapshot.Items.ToDictionary(i => i.Key, i => i.Text));
+    private static SortedDictionary<Key, string?> ValuesOf(RangeResult snapshot) =>
+        new(snapshot.Items.ToDictionary(i => i.Key, i => TextOf(i.Value.Span)));
+
+    private static string? TextOf(ReadOnlySpan<byte> value) => value is [Mark] ? null : Encoding.UTF8.GetString(value);
+
+    private static string SettingOf(ReadOnlySpan<byte> key)
+    {
+        var setting = "";
+        for (int mark; (mark = key.IndexOf([Mark, (byte)'/'])) >= 0; key = key[(mark + 2)..])
+            setting += $"{Encoding.UTF8.GetString(key[..mark]).Replace('/', ':')}/";
+        return setting + Encoding.UTF8.GetString(key).Replace('/', ':');
+    }
 
     private void ReadAgain()
     {
@@ -126,21 +139,20 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         var changes = client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
         await foreach (var change in changes.ConfigureAwait(false))
         {
-            if (change.Text is { } text) values[change.Key] = text;
+            if (change.Kind == WatchEventKind.Put) values[change.Key] = TextOf(change.Item.Value.Span);
             else values.Remove(change.Key);
             // The keys of one transaction change together.
             if (change.IsLast) Publish(values, change.Revision);
         }
     }
 
-    private void Publish(SortedDictionary<Key, string> values, long revision)
+    private void Publish(SortedDictionary<Key, string?> values, long revision)
     {
         // Settings ignore case and keys do not. Of two keys for one setting, the later in byte order wins.
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var (key, value) in values)
         {
-            if (key.Length > _prefix.Length)
-                data[Encoding.UTF8.GetString(key.Bytes.Span[_prefix.Length..]).Replace('/', ':')] = value;
+            if (key.Length > _prefix.Length) data[SettingOf(key.Bytes.Span[_prefix.Length..])] = value;
         }
 
         lock (_gate)

@@ -71,7 +71,7 @@ internal sealed class RevertRun(
     private static WriteOperation OperationOf(RevertStep step) => new(
         step.Action == RevertAction.Delete ? OperationKind.Delete : OperationKind.Put, step.Key, step.Value, step.Uid);
 
-    private bool Fits(long count, long bytes) =>
+    public bool Fits(long count, long bytes) =>
         count <= ClientLimits.Operations && Limits.TooLong(WriteOverhead + bytes, view) is null;
 
     private Task CommitAsync(RevertAction action, CancellationToken cancellation) => Parallel.ForEachAsync(

@@ -58,7 +58,7 @@ internal sealed class RevertSpool(long? limit) : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new NotDoneException($"The revert needs a temporary file in {Path.GetTempPath()}: {e.Message}", e);
+            throw new NotDoneException($"The plan needs a temporary file in {Path.GetTempPath()}: {e.Message}", e);
         }
     }
 

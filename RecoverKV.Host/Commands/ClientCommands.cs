@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Host.Commands.KeyHistory;
+using RecoverKV.Host.Commands.Settings;
 
 namespace RecoverKV.Host.Commands;
 
@@ -33,6 +34,8 @@ internal static class ClientCommands
         AuthCommands.Create(context),
         LoadCommand.Create(context),
         DumpCommand.Create(context),
+        DiffCommand.Create(context),
+        ApplyCommand.Create(context),
         CheckpointCommand.Create(context),
         BackupCommands.CreateBackup(context),
         StopCommand.Create(context),

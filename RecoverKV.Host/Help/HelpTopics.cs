@@ -26,6 +26,7 @@ internal static class HelpTopics
         new("Run a cluster", "up", "init", "node", "certs"),
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
         new("See and take back changes", "history", "revert"),
+        new("Keep settings in files", "diff", "apply"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
         new("Import and export", "load", "dump", "import", "export"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "archive", "restore", "rescue"),
@@ -144,7 +145,6 @@ internal static class HelpTopics
             """,
             "recoverkv history config/app --diff",
             "recoverkv history config/ --prefix --since 2h --by alice",
-            "recoverkv history config/ --prefix --revision 42",
             "recoverkv history config/ --prefix --from s3://backups/kv"),
         "revert" => new(
             """
@@ -160,6 +160,26 @@ internal static class HelpTopics
             "recoverkv revert config/ --prefix --revision 42..57",
             "recoverkv revert config/ --prefix --to-time 10m --dry-run",
             "recoverkv revert config/app --to-revision 17 --from s3://backups/kv"),
+        "diff" => new(
+            """
+            Prints each key that `apply` would create, change or delete, with a diff of its value. Standard error has
+            the revision for `apply --if-revision`. Exits with code 0 if nothing differs, and with 1 if something does.
+
+            SOURCE is nested JSON or YAML, a directory with a file for each key, or anything that `load` reads. See
+            docs/use/settings.md.
+            """,
+            "recoverkv diff appsettings.json --prefix config/app --prune",
+            "recoverkv diff data.tsv --prefix config/app --json"),
+        "apply" => new(
+            """
+            Checks the whole source, and then writes only the keys that differ, as `diff` shows them. Up to 1,024 keys
+            are one revision if they fit in one request. If a larger change is interrupted, run the same command again.
+
+            It never overwrites a write that races with it, or a key with a lease or TTL. It then exits with code 1, as
+            it does if --if-revision refuses.
+            """,
+            "recoverkv apply appsettings.json --prefix app --prune --if-revision 42",
+            "recoverkv apply data.tsv --source-prefix test/ --prefix live --dry-run"),
         "scan" => new(
             """
             Prints one record per key, sorted by the bytes of the key. Select the keys with a prefix, or with --from and

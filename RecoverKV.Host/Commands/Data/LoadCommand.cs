@@ -87,7 +87,7 @@ internal static class LoadCommand
         }
     }
 
-    private static Stream Open(CommandContext context, string name)
+    public static Stream Open(CommandContext context, string name)
     {
         if (name == "-")
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
+using RecoverKV.Host.Sources;
 using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Commands;
@@ -9,12 +10,8 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The options of <c>load</c> that override detection.</summary>
 internal sealed class LoadOptions
 {
-    private readonly Option<string?> _format = new("--format", "-f")
-    {
-        HelpName = "FORMAT",
-        Description = "The format: tsv, csv, ndjson, json, env, etcd or consul. Default: detected from the file "
-            + "extension and the content.",
-    };
+    private readonly Option<string?> _format = new("--format", "-f") { HelpName = "FORMAT" };
+    private readonly bool _readsSettings;
 
     private readonly Option<string?> _delimiter = new("--delimiter")
     {
@@ -41,9 +38,13 @@ internal sealed class LoadOptions
         "--literal", "Detect nothing: read tsv, csv or ndjson byte for byte, as `dump` writes it.");
 
     /// <summary>Adds the options to a command.</summary>
-    public LoadOptions(Command command)
+    public LoadOptions(Command command, bool readsSettings = false)
     {
-        _format.AcceptOnlyFromAmong([.. InputOptions.Formats]);
+        _readsSettings = readsSettings;
+        string[] settings = readsSettings ? [SettingsParser.Json, SettingsParser.Yaml] : [];
+        _format.AcceptOnlyFromAmong([.. settings, .. InputOptions.Formats]);
+        _format.Description = $"The format: {(readsSettings ? "settings (nested JSON), yaml, " : "")}tsv, csv, ndjson, "
+            + "json, env, etcd or consul. Default: detected from the file extension and the content.";
         Option[] all = [_format, _delimiter, _header, _noHeader, _skipLines, _encoding, _literal];
         command.With(all);
     }
@@ -55,6 +56,7 @@ internal sealed class LoadOptions
         var options = new InputOptions(file)
         {
             Format = parsed.GetValue(_format),
+            ReadsSettings = _readsSettings,
             Literal = parsed.GetValue(_literal),
             Delimiter = parsed.GetValue(_delimiter) is { } delimiter ? ParseDelimiter(delimiter) : null,
             Encoding = parsed.GetValue(_encoding) is { } encoding ? ParseEncoding(encoding) : null,

@@ -110,6 +110,12 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
             lines = [new(DiffKind.Skipped, string.Join(", ", sides.OfType<string>())), .. lines];
         }
 
+        Print(terminal, lines);
+    }
+
+    /// <summary>Prints the lines of a diff, indented.</summary>
+    public static void Print(Terminal terminal, IReadOnlyList<DiffLine> lines)
+    {
         foreach (var (each, text) in lines)
         {
             var sign = each switch { DiffKind.Added => '+', DiffKind.Removed => '-', DiffKind.Same => ' ', _ => '@' };

@@ -14,6 +14,9 @@ internal sealed record InputOptions(string FileName)
     /// <summary>Read the input as <c>dump</c> writes it, and detect nothing.</summary>
     public bool Literal { get; init; }
 
+    /// <summary>Whether nested JSON and YAML are read as settings.</summary>
+    public bool ReadsSettings { get; init; }
+
     public Encoding? Encoding { get; init; }
 
     public byte? Delimiter { get; init; }

@@ -24,6 +24,17 @@ internal static class JsonDetector
             && rest.TrimStart(" \t\r\n"u8) is var next && (next.IsEmpty || "\"{}[]/"u8.Contains(next[0]));
     }
 
+    /// <summary>Whether it is one object that is not a record or an export. A flat one whose names have slashes, or
+    /// that is large, is a map of keys instead.</summary>
+    public static bool IsSettings(Sample sample)
+    {
+        var first = new JsonOutline(sample.Span);
+        if (!IsMap(first) || IsEtcdResponse(first) || IsEtcdEntry(first) || IsConsulEntry(first)) return false;
+        if (first.Properties.Values.Any(type => type is JsonTokenType.StartObject or JsonTokenType.StartArray))
+            return !(first.HasKey && first.HasValue && !first.SpansLines);
+        return sample.IsComplete && !IsLines(sample, first) && !first.Properties.Keys.Any(name => name.Contains('/'));
+    }
+
     /// <exception cref="UsageException">The input is ambiguous, or the sample is not valid JSON.</exception>
     public static InputLayout Detect(Sample sample, string? format)
     {

@@ -1,5 +1,6 @@
 using System.Text.Unicode;
 using RecoverKV.Host.Records.Parsers;
+using RecoverKV.Host.Sources;
 
 namespace RecoverKV.Host.Records.Detection;
 
@@ -33,6 +34,8 @@ internal static class LayoutDetector
         else if (sample.Span.IndexOf("\r\n"u8) >= 0 && !sample.Span.Contains((byte)'"') || sample.HasCarriageReturns)
             findings.Detected.Add("CRLF line endings");
 
+        if (options.ReadsSettings && SettingsFormat(sample, options) is { } format)
+            return new(format, sample, () => new SettingsParser(isYaml: format == SettingsParser.Yaml));
         var layout = Choose(sample, options, findings);
         var expected = options.Format ?? RecordFormat.Choose(null, options.FileName).Name;
         if (layout.Format != expected) findings.Detected.Add($"format {layout.Format}");
@@ -44,6 +47,18 @@ internal static class LayoutDetector
                 "warning: the keys look like base64, and are stored as they are; to decode keys and values, load JSON "
                 + "with --format etcd");
         return layout;
+    }
+
+    private static string? SettingsFormat(Sample sample, InputOptions options)
+    {
+        if (options.Format is { } given) return given is SettingsParser.Json or SettingsParser.Yaml ? given : null;
+        var name = Path.GetFileName(options.FileName).ToLowerInvariant();
+        if (Path.GetExtension(name) is ".yaml" or ".yml") return SettingsParser.Yaml;
+        var isJson = Path.GetExtension(name) is ".json" or ".jsonc";
+        return isJson && name.StartsWith("appsettings", StringComparison.Ordinal)
+            || (isJson || JsonDetector.StartsLikeJson(sample)) && JsonDetector.IsSettings(sample)
+                ? SettingsParser.Json
+                : null;
     }
 
     private static InputLayout Choose(Sample sample, InputOptions options, Findings findings)

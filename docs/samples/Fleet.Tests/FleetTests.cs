@@ -42,6 +42,18 @@ public sealed class FleetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task FeatureFlagSwitchesWithoutARestart()
+    {
+        var app = await StartAsync();
+
+        await _cluster.Client.PutAsync("fleet/settings/FeatureManagement/Signature", "True");
+        await EventuallyAsync(async () => Assert.EndsWith(Id(app), await Http.GetStringAsync(Url(app))));
+
+        await _cluster.Client.PutAsync("fleet/settings/FeatureManagement/Signature", "False");
+        await EventuallyAsync(async () => Assert.Equal("Welcome", await Http.GetStringAsync(Url(app))));
+    }
+
+    [Fact]
     public async Task SecondInstanceTakesOverWhenTheLeaderStops()
     {
         var (first, second) = (await StartAsync(), await StartAsync());

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
+using Microsoft.FeatureManagement;
 using RecoverKV.Client.Extensions;
 
 namespace Fleet;
@@ -21,10 +22,11 @@ internal static class FleetApp
         builder.AddRecoverKv("kv");
         builder.Services.AddHealthChecks().AddRecoverKv();
 
-        // The key fleet/settings/Site/Greeting overrides the setting Site:Greeting while the program runs.
+        // `recoverkv apply` puts settings.json below this prefix. It overrides appsettings.json, without a restart.
         var connection = builder.Configuration.GetConnectionString("kv")!;
         builder.Configuration.AddRecoverKv(connection, prefix: "fleet/settings/", optional: true);
         builder.Services.Configure<SiteOptions>(builder.Configuration.GetSection("Site"));
+        builder.Services.AddFeatureManagement();
 
         // Each instance keeps its own key present, and sees the keys of all.
         builder.Services.AddRecoverKvRegistration($"fleet/instances/{self.Id}", Describe, FleetJson.Default.Instance);
@@ -36,11 +38,15 @@ internal static class FleetApp
 
         var app = builder.Build();
         app.MapHealthChecks("/health");
-        app.MapGet("/", (IOptionsMonitor<SiteOptions> site) => site.CurrentValue.Greeting);
+        app.MapGet("/", GreetAsync);
         app.MapGet("/instances", List<Instance>);
         app.MapGet("/reports", List<Report>);
         return app;
     }
+
+    private static async Task<string> GreetAsync(
+        IOptionsMonitor<SiteOptions> site, IFeatureManager features, Identity self) =>
+        site.CurrentValue.Greeting + (await features.IsEnabledAsync("Signature") ? $", from {self.Id}" : "");
 
     // The registration calls this once the server listens, so the port is known.
     private static Instance Describe(IServiceProvider services)

@@ -13,6 +13,7 @@
     - { name: Command line, href: ../../../docs/use/cli.md }
     - { name: .NET client, href: ../../../docs/use/client.md }
     - { name: ASP.NET Core, href: ../../../docs/use/dotnet.md }
+    - { name: Settings in git, href: ../../../docs/use/settings.md }
     - { name: Recipes, href: ../../../docs/use/recipes.md }
     - { name: Akka.NET, href: ../../../docs/use/actors.md }
     - { name: Embedding and tests, href: ../../../docs/use/embedding.md }

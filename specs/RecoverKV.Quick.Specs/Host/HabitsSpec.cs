@@ -15,7 +15,7 @@ public sealed class HabitsSpec
         "up", "delete", "txn", "revert", "lease revoke", "load", "compact", "archive purge", "member remove",
         "member replace", "member update", "sequencer move", "space set", "space move", "space delete", "space undo",
         "space rescue", "space restore", "pool vacate", "pool adopt", "pool drain", "pool rebalance", "user delete",
-        "user revoke-role", "role delete", "role revoke-permission",
+        "user revoke-role", "role delete", "role revoke-permission", "apply",
     ];
 
     // These add or set something, write new files, or start and stop processes.
@@ -33,7 +33,7 @@ public sealed class HabitsSpec
     [
         "get", "scan", "history", "watch", "lease list", "lease show", "status", "verify", "archive list",
         "archive verify", "member list", "limits show", "space list", "space show", "pool list", "pool ok-to-stop",
-        "user show", "user list", "role show", "role list", "auth status", "help", "completion",
+        "user show", "user list", "role show", "role list", "auth status", "help", "completion", "diff",
     ];
 
     private readonly RootCommand _root = Cli.NewProgram(new Terminal(Stream.Null, Stream.Null, TextWriter.Null));

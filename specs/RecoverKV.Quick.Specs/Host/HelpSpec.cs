@@ -91,7 +91,7 @@ public sealed class HelpSpec : IDisposable
     [Fact]
     public async Task Every_example_parses()
     {
-        // The parser checks that the input file of `load` exists.
+        // The parser checks that the input of `load`, `diff` and `apply` exists.
         var input = _folder.File("data.tsv");
         await File.WriteAllTextAsync(input, "");
         var examples = Commands(_root).SelectMany(c => HelpTopics.Of(ShowHelpAction.PathOf(c))!.Examples);
@@ -99,7 +99,7 @@ public sealed class HelpSpec : IDisposable
         {
             var words = WordSplitter.Split(example).SkipWhile(w => w != "recoverkv").Skip(1)
                 .TakeWhile(w => w != ">");
-            var parsed = Cli.Parse(_root, [.. words.Select(w => w == "data.tsv" ? input : w)]);
+            var parsed = Cli.Parse(_root, [.. words.Select(w => w is "data.tsv" or "appsettings.json" ? input : w)]);
             Assert.NotSame(_root, parsed.CommandResult.Command);
             Assert.Empty(parsed.Errors);
         });

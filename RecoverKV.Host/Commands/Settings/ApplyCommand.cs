@@ -1,0 +1,146 @@
+using System.CommandLine;
+using System.Text.Json;
+using RecoverKV.Client;
+using RecoverKV.Client.Reverts;
+using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.KeyHistory;
+using RecoverKV.Host.Loading;
+
+namespace RecoverKV.Host.Commands.Settings;
+
+/// <summary>One run of <c>apply SOURCE --prefix P [--prune] [--if-revision N] [--dry-run] [--json]</c></summary>
+internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, RecoverKvClient client, SourcePlan plan)
+{
+    private const int PreviewedWrites = 20;
+
+    private readonly List<(string, string)> _preview = [];
+    private ChangeSize _size;
+
+    private Terminal Terminal => context.Terminal;
+
+    public static Command Create(CommandContext context)
+    {
+        SourceArguments source = null!;
+        var reviewed = Arguments.Revision(
+            "--if-revision", "Change nothing if the prefix has changed after this revision, which `diff` prints.");
+        var command = context.NewCommand("apply", "Make a prefix equal to a file or a directory", parsed =>
+        {
+            var read = source.Read(parsed);
+            return async (client, cancellation) =>
+            {
+                using var plan = await read(client, cancellation);
+                try
+                {
+                    var guard = new ApplyGuard(client, plan, parsed.GetValue(reviewed));
+                    return await new ApplyCommand(context, parsed, client, plan).RunAsync(guard, cancellation);
+                }
+                catch (ApplyGuard.ConflictException e)
+                {
+                    context.Terminal.Error.WriteLine($"{Failures.Prefix}{e.Message}; nothing was changed");
+                    return ExitCode.Negative;
+                }
+            };
+        }, timeout: 60);
+        source = new SourceArguments(context, command);
+        return command.With(reviewed, ChangeSummary.NewOption(), JsonOutput.NewOption());
+    }
+
+    private async Task<int> RunAsync(ApplyGuard guard, CancellationToken cancellation)
+    {
+        var free = await WriteCheck.RequireAsync(client, plan.Range, cancellation);
+        using var spool = new RevertSpool(null);
+        await foreach (var (each, step) in guard.CompareAsync(cancellation)) Add(spool, each, step);
+        var run = new RevertRun(client, plan.View, spool, null, plan.Revision, plan.Revision);
+        guard.Protect(run);
+        var edit = new KeyEdit(plan.Prefix, IsPrefix: true) { Size = _size };
+        var summary = Summary(run);
+        // The quota counts a write with its whole size, even if it replaces as much.
+        if (WriteCheck.Shortage(run.IsAtomic ? _size.NewBytes : _size.Growth, free) is { } shortage)
+            summary = ChangeSummary.IsDryRun(parsed)
+                ? throw new StoreFullException(shortage)
+                : summary with { Warnings = [shortage] };
+        if (_size.Keys > 0) summary = (await UndoVerdict.OfAsync(client, edit, cancellation)).AddTo(summary);
+        DiffCommand.ReportExtra(Terminal, plan);
+        if (!summary.Announce(Terminal, parsed)) return plan.Leased > 0 ? ExitCode.Negative : ExitCode.Done;
+        edit = edit with { Started = DateTimeOffset.UtcNow };
+        var code = await CommitAsync(run, cancellation);
+        await UndoHint.PrintAsync(context, parsed, client, edit with
+        {
+            First = run.Progress.FirstRevision,
+            Last = run.Progress.LastRevision,
+            Revisions = run.Revisions,
+            IsUncertain = run.IsUncertain,
+        });
+        return code;
+    }
+
+    private void Add(RevertSpool spool, RevertCase each, RevertStep step)
+    {
+        spool.Add(step);
+        if (!step.IsWrite) return;
+        _size = _size.Add(step.Key, each.Now?.Value.Length, each.Old?.Value.Length);
+        if (_preview.Count < PreviewedWrites && ChangeSummary.IsDryRun(parsed))
+            _preview.Add(($"{DiffCommand.VerbOf(each, step)}s", DiffCommand.Show(step.Key)));
+    }
+
+    private ChangeSummary Summary(RevertRun run)
+    {
+        var (space, cluster, more) = (client.Space, plan.View.Cluster, _size.Keys - _preview.Count);
+        if (_preview.Count > 0 && more > 0) _preview.Add(("", $"... and {HistoryText.Keys(more)}"));
+        var writes = _size.Keys == 0 ? "nothing"
+            : $"{HistoryText.Keys(_size.Keys)} below {DiffCommand.Show(plan.Prefix)}, " + (run.IsAtomic
+                ? "in one atomic transaction"
+                : "in several transactions, so it is not atomic; the same command completes an interrupted run");
+        return new("apply", space, plan.Deleted > 0 ? new(space, cluster, plan.Deleted, "absent in the source") : null)
+        {
+            Details =
+            [
+                ("writes", writes), .. _preview,
+                .. run.Spool.Skipped.Select(step => ("skips", $"{DiffCommand.Show(step.Key)}: leased")),
+            ],
+            WriteDetails = json =>
+            {
+                DiffCommand.Write(json, plan);
+                json.WriteBoolean("atomic", run.IsAtomic);
+            },
+        };
+    }
+
+    private async Task<int> CommitAsync(RevertRun run, CancellationToken cancellation)
+    {
+        try
+        {
+            var commit = LoadProgress.ShowAsync(
+                Terminal, _size.Keys, Done, Done,
+                () => InterruptSource.RunAsync("the change is incomplete", run.CommitAsync, cancellation));
+            await (run.IsAtomic ? commit.OrHistoryAsync() : commit);
+        }
+        catch (Exception e) when (!run.IsAtomic && e is RecoverKvException or CommandFailedException)
+        {
+            Terminal.Error.WriteLine(
+                $"{Failures.Prefix}{Failures.Describe(e).TrimEnd('.')}; {Done()} of {_size.Keys} keys are done, and "
+                + "the same command completes the change");
+            return Failures.CodeOf(e);
+        }
+
+        var (result, counts) = (run.Progress, run.Progress.Counts);
+        foreach (var key in result.Raced)
+            Terminal.Error.WriteLine($"{Failures.Prefix}skipped {DiffCommand.Show(key)}: another client wrote it");
+        var line = $"wrote {counts.Restored}, deleted {counts.Deleted}, skipped {counts.Changed + counts.Leased}";
+        JsonOutput.Print(Terminal, parsed, line, json => Write(json, result));
+        return counts.Changed + counts.Leased > 0 ? ExitCode.Negative : ExitCode.Done;
+
+        long Done() => run.Progress.Counts.Restored + run.Progress.Counts.Deleted;
+    }
+
+    private static void Write(Utf8JsonWriter json, RevertResult result)
+    {
+        json.WriteNumber("written", result.Counts.Restored);
+        json.WriteNumber("deleted", result.Counts.Deleted);
+        json.WriteNumber("raced", result.Counts.Changed);
+        json.WriteNumber("leased", result.Counts.Leased);
+        json.WriteBoolean("atomic", result.FirstRevision == result.LastRevision);
+        json.WriteNumber("firstRevision", result.FirstRevision);
+        json.WriteNumber("lastRevision", result.LastRevision);
+    }
+}

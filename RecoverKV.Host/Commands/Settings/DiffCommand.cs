@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Text.Json;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Reverts;
+using RecoverKV.Host.Commands.KeyHistory;
+using RecoverKV.Host.Sources;
+using RecoverKV.Server;
+
+namespace RecoverKV.Host.Commands.Settings;
+
+/// <summary><c>diff SOURCE --prefix P [--prune] [--json]</c></summary>
+internal static class DiffCommand
+{
+    public static Command Create(CommandContext context)
+    {
+        SourceArguments source = null!;
+        var command = context.NewCommand("diff", "Show how a prefix differs from a file or a directory", parsed =>
+        {
+            var read = source.Read(parsed);
+            return async (client, cancellation) =>
+            {
+                using var plan = await read(client, cancellation);
+                await foreach (var (each, step) in plan.CompareAsync(cancellation))
+                    if (step is { } needed) Print(context.Terminal, parsed, each, VerbOf(each, needed));
+                JsonOutput.Print(context.Terminal, parsed, null, json => Write(json, plan));
+                var differences = plan.Created + plan.Changed + plan.Deleted + plan.Leased;
+                context.Terminal.Error.WriteLine($"{Failures.Prefix}at revision {plan.Revision}, " + (differences == 0
+                    ? "nothing differs"
+                    : $"`apply` would create {plan.Created}, change {plan.Changed} and delete {plan.Deleted}"));
+                ReportExtra(context.Terminal, plan);
+                return differences == 0 ? ExitCode.Done : ExitCode.Negative;
+            };
+        });
+        source = new SourceArguments(context, command);
+        return command.With(JsonOutput.NewOption());
+    }
+
+    public static string VerbOf(RevertCase each, RevertStep step) => step.Action switch
+    {
+        RevertAction.Restore => each.Now is null ? "create" : "change",
+        RevertAction.Delete => "delete",
+        _ => "leased",
+    };
+
+    public static void Write(Utf8JsonWriter json, SourcePlan plan)
+    {
+        json.WriteNumber("revision", plan.Revision);
+        json.WriteNumber("created", plan.Created);
+        json.WriteNumber("changed", plan.Changed);
+        json.WriteNumber("deleted", plan.Deleted);
+        json.WriteNumber("leased", plan.Leased);
+        json.WriteNumber("extra", plan.Extra);
+    }
+
+    public static void ReportExtra(Terminal terminal, SourcePlan plan)
+    {
+        if (plan.Extra > 0)
+            terminal.Error.WriteLine(
+                $"{Failures.Prefix}the source lacks {HistoryText.Keys(plan.Extra)} of the prefix; see --prune");
+    }
+
+    /// <summary>A key without the marks of its slashes, which are no text.</summary>
+    public static string Show(Key key) =>
+        HistoryText.Show(key, ByteForm.Text).Replace("\uFFFD/", @"\xff/", StringComparison.Ordinal);
+
+    private static void Print(Terminal terminal, ParseResult parsed, RevertCase each, string verb)
+    {
+        var note = verb == "leased" ? ", which `apply` leaves alone" : "";
+        JsonOutput.Print(terminal, parsed, $"{verb} {Show(each.Key)}{note}", json =>
+        {
+            json.WriteString("change", verb);
+            json.WriteBytes("key", each.Key.Bytes, ByteForm.Text);
+            if (each.Now is { } now) json.WriteBytes("previous", now.Value, ByteForm.Text);
+            if (each.Old is { } wanted) json.WriteBytes("value", wanted.Value, ByteForm.Text);
+        });
+        if (JsonOutput.IsRequested(parsed)) return;
+        ReadOnlySpan<byte> before = TextOf(each.Now), after = TextOf(each.Old);
+        HistoryText.Print(terminal, TextDiff.Of(before, after)
+            ?? [new(DiffKind.Skipped, $"binary, from {before.Length} to {after.Length} bytes")]);
+    }
+
+    private static ReadOnlySpan<byte> TextOf(KeyValue? item) =>
+        item is null ? [] : item.Value.Span is [SettingsTree.Mark] ? "(null)"u8 : item.Value.Span;
+}
