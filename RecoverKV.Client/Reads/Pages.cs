@@ -42,7 +42,9 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     {
         var end = clock() + (long)deadline.TotalMilliseconds;
         var unknown = 0;
-        var what = request.History is null ? "scan" : "history request";
+        var what = request.History is null ? "scan"
+            : request.History is { AsWriter: true } or { After: long.MaxValue } ? "request"
+            : "history request";
         var attempts = new Attempts(map, requests, clock, FirstTimeout) { IsPatient = request.History is not null };
         while (true)
         {

@@ -7,13 +7,14 @@ namespace RecoverKV.Host.Sources;
 /// directory and not hidden, so that no commit can publish <c>.git/config</c> or a file of the machine.</summary>
 internal sealed class DirectorySource
 {
-    private const int MaxLinks = 40;
+    private const int MaxLinks = 40, MaxLinkedDirectories = 1000;
 
     private static readonly EnumerationOptions All = new() { IgnoreInaccessible = false, AttributesToSkip = 0 };
 
     private readonly string _name, _root;
     private readonly int _maxValueBytes;
     private readonly Action<string> _warn;
+    private int _linkedDirectories;
 
     public DirectorySource(string name, int maxValueBytes, Action<string> warn)
     {
@@ -26,6 +27,20 @@ internal sealed class DirectorySource
     }
 
     public IEnumerable<Record> Read() => Read("", [_root]);
+
+    /// <summary>Refuses a source in the working directory that a link redirects in the same way.</summary>
+    public static void RequireInside(string name)
+    {
+        var (here, path) = (Resolve(Environment.CurrentDirectory), Resolve(Path.GetFullPath(name)));
+        if (!Path.IsPathRooted(name) && IsVisible(Environment.CurrentDirectory, Path.GetFullPath(name))
+            && !IsVisible(here, path))
+            throw new UsageException($"a link leads to {path}; name that path if you mean it");
+    }
+
+    // Kubernetes keeps the files of a ConfigMap in a directory that begins with two dots.
+    private static bool IsVisible(string root, string path) => Path.GetRelativePath(root, path) is var relative
+        && !Path.IsPathRooted(relative)
+        && relative.Split(Path.DirectorySeparatorChar).All(part => part is ['.', '.', _, ..] or "." or [not '.', ..]);
 
     // The path without links.
     private static string Resolve(string path, int links = 0)
@@ -42,20 +57,19 @@ internal sealed class DirectorySource
     {
         foreach (var entry in new DirectoryInfo(parents[^1]).EnumerateFileSystemInfos("*", All))
         {
-            if (entry.Name.StartsWith('.') || entry.Attributes.HasFlag(FileAttributes.Hidden)) continue;
             var key = prefix + entry.Name;
+            if (entry.Name.StartsWith('.')) continue;
+            if ((int)entry.Attributes == -1) throw new UsageException($"{key}: it is gone, or its name is not UTF-8");
+            if (entry.Attributes.HasFlag(FileAttributes.Hidden)) continue;
             var path = entry.LinkTarget is null ? entry.FullName : Resolve(entry.FullName);
-            if (entry.LinkTarget is not null && (!IsVisible(path) || parents.Contains(path)))
+            if (entry.LinkTarget is not null && (!IsVisible(_root, path) || parents.Contains(path)))
                 _warn($"skipped the link {Path.Combine(_name, key)}, which leads out of the source, or in a circle");
-            else if (Directory.Exists(path))
-                foreach (var record in Read($"{key}/", [.. parents, path])) yield return record;
-            else yield return new Record(Encoding.UTF8.GetBytes(key), ReadFile(path, key));
+            else if (!Directory.Exists(path)) yield return new Record(Encoding.UTF8.GetBytes(key), ReadFile(path, key));
+            else if (entry.LinkTarget is not null && ++_linkedDirectories > MaxLinkedDirectories)
+                throw new UsageException($"{key}: links lead to more than {MaxLinkedDirectories} directories");
+            else foreach (var record in Read($"{key}/", [.. parents, path])) yield return record;
         }
     }
-
-    private bool IsVisible(string path) => Path.GetRelativePath(_root, path) is var relative
-        && !Path.IsPathRooted(relative)
-        && !relative.Split(Path.DirectorySeparatorChar).Any(part => part.StartsWith('.'));
 
     // A pipe or a device has no length, and reading it might never end.
     private byte[] ReadFile(string path, string key) => new FileInfo(path).Length switch

@@ -13,37 +13,39 @@ namespace RecoverKV.Host.Sources;
 /// the file and the line that is wrong.</summary>
 /// <param name="name">The file or the directory.</param>
 /// <param name="typed">The prefix, as the user has typed it.</param>
+/// <param name="given">What the keys of the source begin with in its place; null to detect that.</param>
 /// <param name="view">Has the cluster's limits.</param>
 /// <param name="warn">Prints one line.</param>
-internal sealed class KeySource(string name, string typed, ClusterView view, Action<string> warn) : IDisposable
+internal sealed class KeySource(string name, string typed, string? given, ClusterView view, Action<string> warn)
+    : IDisposable
 {
     private readonly SortedRecords _records = new();
+    private Key? _own = given is null ? (Key?)null : Terminated(given);
+    private long _all, _below;
 
-    /// <summary>It ends with a separator, as that of the configuration provider does.</summary>
-    public Key Prefix { get; } = typed is "" or [.., '/' or ':'] ? typed : $"{typed}/";
+    public Key Prefix { get; } = Terminated(typed);
 
-    /// <summary>What the keys of the source begin with in place of <see cref="Prefix"/>; null to detect it.</summary>
-    public Key? OwnPrefix { get; set; }
-
-    public long Count { get; private set; }
+    public long Count => _own?.Length > 0 ? _below : _all;
 
     public async Task ReadAsync(Func<Stream> open, InputOptions options, CancellationToken cancellation)
     {
         try
         {
+            if (name != "-") DirectorySource.RequireInside(name);
             if (name != "-" && Directory.Exists(name))
             {
                 foreach (var record in new DirectorySource(name, view.MaxValueBytes, warn).Read()) Add(record, 0);
-                OwnPrefix ??= "";
+                _own ??= "";
                 return;
             }
 
             await using var stream = open();
-            var maxBytes = RecordReader.MaxRecordBytes(view.MaxKeyBytes + view.MaxValueBytes);
+            var maxBytes = SettingsParser.MaxBytes + RecordReader.MaxRecordBytes(view.MaxKeyBytes + view.MaxValueBytes);
             var input = await RecordInput.OpenAsync(stream, options, maxBytes, Timeout.InfiniteTimeSpan, cancellation);
             foreach (var note in input.Notes) warn(note);
-            if (input.Format is SettingsParser.Json or SettingsParser.Yaml) OwnPrefix ??= "";
-            await ReadAsync(input.Reader, cancellation);
+            if (options.Format is "json") warn("--format json keeps nested values as text; see --format settings");
+            if (input.Format is SettingsParser.Json or SettingsParser.Yaml) _own ??= "";
+            await ReadAsync(input, cancellation);
         }
         catch (Exception e) when (e is UsageException or IOException or UnauthorizedAccessException)
         {
@@ -55,7 +57,7 @@ internal sealed class KeySource(string name, string typed, ClusterView view, Act
     /// counts.</summary>
     public IEnumerable<KeyValue> Records()
     {
-        var (own, skipped, repeated) = (OwnPrefix!.Value, 0L, 0L);
+        var (own, skipped, repeated) = (_own!.Value, 0L, 0L);
         KeyValue? previous = null;
         foreach (var (written, value, line) in _records.Read())
         {
@@ -83,35 +85,40 @@ internal sealed class KeySource(string name, string typed, ClusterView view, Act
     private UsageException Refusal(string what) =>
         new($"{(name == "-" ? "standard input" : name)}: {what.TrimEnd('.')}; nothing was changed");
 
-    // A dump has whole keys, and a file that a person writes usually has relative ones.
-    private async Task ReadAsync(RecordReader reader, CancellationToken cancellation)
+    // The configuration provider has the same rule.
+    private static Key Terminated(string prefix) => prefix is "" or [.., '/' or ':'] ? prefix : $"{prefix}/";
+
+    // A dump has whole keys, and a file that a person writes usually has relative ones. The dump of "app" also has the
+    // keys of "app2".
+    private async Task ReadAsync(RecordInput input, CancellationToken cancellation)
     {
-        Key start = typed, wanted = OwnPrefix ?? Prefix;
-        long whole = 0, relative = 0, others = 0;
+        Key start = typed, previous = default;
+        var (reader, other, mayBeDump) = (input.Reader, 0L, input.Format is "tsv" or "csv" or "ndjson");
         await foreach (var (line, record, error, _) in reader.ReadAsync(cancellation))
         {
             if ((error ?? Limits.Broken(record.Value.AsMemory(), view)?.Message) is { } problem)
                 throw new UsageException($"line {line}: {problem}");
-            if (record.Key.AsSpan().StartsWith(wanted.Bytes.Span)) whole = whole > 0 ? whole : line;
-            else others++;
-            // The dump of the prefix "app" also has "app2".
-            if (relative == 0 && !record.Key.AsSpan().StartsWith(start.Bytes.Span)) relative = line;
-            Add(record, line);
+            mayBeDump &= record.Key.AsSpan().StartsWith(start.Bytes.Span) && previous < record.Key;
+            previous = record.Key;
+            if (!Add(record, line) && other == 0) other = line;
         }
 
         if (reader.Leased > 0) warn($"left out {reader.Leased} of the source's keys, which have a lease or session");
         if (reader.ShownLeases.Count > 0) warn("the source shows leases or TTLs, but `apply` writes permanent keys");
-        if (OwnPrefix is null && whole > 0 && relative > 0)
+        // Either whole and relative keys are mixed, or a dump has only keys beside the prefix.
+        if (_own is null && other > 0 && (_below > 0) != mayBeDump)
             throw new UsageException(
-                $"line {relative}: the key does not begin with {KeyText.Of(Prefix)}, but that of line {whole} does; "
-                + "say with --source-prefix which keys you mean");
-        OwnPrefix ??= whole > 0 ? Prefix : "";
-        if (OwnPrefix.Value.Length > 0) Count -= others;
+                $"line {other}: the key does not begin with {KeyText.Of(Prefix)}, but the file may have whole keys; "
+                + "add --source-prefix with that prefix, or with '' if all keys are relative to it");
+        _own ??= _below > 0 ? Prefix : "";
     }
 
-    private void Add(Record record, long line)
+    // Returns whether the key is below the prefix.
+    private bool Add(Record record, long line)
     {
         _records.Add(new Key(record.Key), record.Value, line);
-        Count++;
+        var isBelow = record.Key.AsSpan().StartsWith((_own ?? Prefix).Bytes.Span);
+        (_all, _below) = (_all + 1, _below + (isBelow ? 1 : 0));
+        return isBelow;
     }
 }

@@ -10,6 +10,8 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
 {
     public const string Json = "settings", Yaml = "yaml";
 
+    public const int MaxBytes = 8 << 20;
+
     private IEnumerator<InputRecord>? _records;
 
     /// <inheritdoc/>
@@ -19,10 +21,9 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
     public override int Read(ReadOnlySpan<byte> data, bool last, out InputRecord item)
     {
         item = default;
+        if (data.Length > MaxBytes) throw new UsageException($"nested settings are limited to {MaxBytes >> 20} MiB");
         if (!last) return -1;
-        _records ??= (isYaml
-            ? YamlTree.Read(data).Flatten(StringComparer.Ordinal)
-            : ReadJson(data).Flatten(StringComparer.OrdinalIgnoreCase)).GetEnumerator();
+        _records ??= (isYaml ? YamlTree.Read(data) : ReadJson(data)).Flatten(isJson: !isYaml).GetEnumerator();
         if (!_records.MoveNext()) return -1;
         // The reader adds the number of the first line.
         item = _records.Current with { Line = _records.Current.Line - 1 };

@@ -20,26 +20,27 @@ internal sealed record SettingsTree(long Line, string? Text, List<(string Name, 
     public static UsageException Error(long line, string what) => new($"line {line}: {what}");
 
     /// <summary>The leaves, with their paths as keys.</summary>
-    /// <param name="names">Decides which paths are one setting.</param>
-    public IEnumerable<InputRecord> Flatten(StringComparer names)
+    /// <param name="isJson">Whether names ignore case and may have slashes, as in .NET.</param>
+    public IEnumerable<InputRecord> Flatten(bool isJson)
     {
+        var (names, separator) = isJson ? (StringComparer.OrdinalIgnoreCase, ':') : (StringComparer.Ordinal, '/');
         var (lines, bytes) = (new Dictionary<string, long>(names), 0L);
-        return Children.SelectMany(child => Leaves(child.Value, child.Name, KeyOf(child.Name)));
+        return Children.SelectMany(child => Leaves(child.Value, child.Name, [.. KeyOf(child.Name)]));
 
         IEnumerable<InputRecord> Leaves(SettingsTree node, string path, byte[] key)
         {
             if ((bytes += BytesPerNode + key.Length + (node.Text?.Length ?? 0)) > MaxBytes)
                 throw Error(node.Line, $"the settings expand to more than {MaxBytes >> 20} MiB");
             if (node.Children.Count > 0)
-                return node.Children.SelectMany(
-                    child => Leaves(child.Value, $"{path}:{child.Name}", [.. key, (byte)'/', .. KeyOf(child.Name)]));
+                return node.Children.SelectMany(child =>
+                    Leaves(child.Value, $"{path}{separator}{child.Name}", [.. key, (byte)'/', .. KeyOf(child.Name)]));
             var record = lines.TryAdd(path, node.Line)
                 ? InputRecord.Of(key, node.Text is null ? [Mark] : Encoding.UTF8.GetBytes(node.Text))
                 : InputRecord.Bad($"\"{Excerpt.Escape(path, 100)}\" is already set in line {lines[path]}");
             return [record with { Line = node.Line }];
         }
-    }
 
-    private static byte[] KeyOf(string name) =>
-        [.. Encoding.UTF8.GetBytes(name).SelectMany<byte, byte>(each => each == '/' ? [Mark, each] : [each])];
+        IEnumerable<byte> KeyOf(string name) =>
+            Encoding.UTF8.GetBytes(name).SelectMany<byte, byte>(each => isJson && each == '/' ? [Mark, each] : [each]);
+    }
 }

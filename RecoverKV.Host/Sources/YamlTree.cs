@@ -42,7 +42,7 @@ internal sealed class YamlTree(Parser parser)
         }
         catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException)
         {
-            var line = Math.Min((e as YamlException)?.End.Line ?? parser.Current?.End.Line ?? 1, lines);
+            var line = Math.Min(Math.Max((e as YamlException)?.End.Line ?? 1, parser.Current?.End.Line ?? 1), lines);
             throw Error(line, $"it is not valid YAML{(e is YamlException ? $": {e.Message}" : "")}");
         }
     }

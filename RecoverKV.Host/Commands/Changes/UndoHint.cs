@@ -30,7 +30,7 @@ internal static class UndoHint
 
         var (what, target) = edit.IsUncertain
             ? (", with all later changes of these keys", $"--to-revision {edit.First - 1}")
-            : (edit.Revisions > edit.Last - edit.First ? "" : ", with what others wrote to these keys in between",
+            : (edit.Revisions > edit.Last - edit.First ? "" : ", with all that others wrote to this prefix in between",
                 $"--revision {revisions}");
         context.Terminal.Error.WriteLine(
             $"to take this back{what} ({verdict?.Terms ?? "not checked, because the cluster did not respond"}): "

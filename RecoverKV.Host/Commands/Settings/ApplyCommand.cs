@@ -53,17 +53,26 @@ internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, R
         var run = new RevertRun(client, plan.View, spool, null, plan.Revision, plan.Revision);
         guard.Protect(run);
         var edit = new KeyEdit(plan.Prefix, IsPrefix: true) { Size = _size };
-        var summary = Summary(run);
         // The quota counts a write with its whole size, even if it replaces as much.
         if (WriteCheck.Shortage(run.IsAtomic ? _size.NewBytes : _size.Growth, free) is { } shortage)
-            summary = ChangeSummary.IsDryRun(parsed)
-                ? throw new StoreFullException(shortage)
-                : summary with { Warnings = [shortage] };
-        if (_size.Keys > 0) summary = (await UndoVerdict.OfAsync(client, edit, cancellation)).AddTo(summary);
+            throw new StoreFullException(shortage);
+        var undo = _size.Keys > 0 ? await UndoVerdict.OfAsync(client, edit, cancellation) : null;
+        // A process that is killed prints no undo.
+        if (!run.IsAtomic && undo is { Obstacle: null } && !ChangeSummary.IsDryRun(parsed))
+            _preview.Add(("before", $"revision {plan.Revision}, to which `revert --to-revision` returns the prefix"));
+        var summary = undo?.AddTo(Summary(run)) ?? Summary(run);
         DiffCommand.ReportExtra(Terminal, plan);
         if (!summary.Announce(Terminal, parsed)) return plan.Leased > 0 ? ExitCode.Negative : ExitCode.Done;
         edit = edit with { Started = DateTimeOffset.UtcNow };
         var code = await CommitAsync(run, cancellation);
+        if (code == ExitCode.Done && await guard.FindOverlapAsync(run, cancellation) is { } key)
+        {
+            Terminal.Error.WriteLine(
+                $"{Failures.Prefix}another client wrote {DiffCommand.Show(key)} meanwhile, so the prefix may differ "
+                + "from the source; repeat the diff");
+            code = ExitCode.Negative;
+        }
+
         await UndoHint.PrintAsync(context, parsed, client, edit with
         {
             First = run.Progress.FirstRevision,
@@ -86,7 +95,7 @@ internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, R
     private ChangeSummary Summary(RevertRun run)
     {
         var (space, cluster, more) = (client.Space, plan.View.Cluster, _size.Keys - _preview.Count);
-        if (_preview.Count > 0 && more > 0) _preview.Add(("", $"... and {HistoryText.Keys(more)}"));
+        if (_preview.Count == PreviewedWrites && more > 0) _preview.Add(("", $"... and {HistoryText.Keys(more)}"));
         var writes = _size.Keys == 0 ? "nothing"
             : $"{HistoryText.Keys(_size.Keys)} below {DiffCommand.Show(plan.Prefix)}, " + (run.IsAtomic
                 ? "in one atomic transaction"

@@ -11,6 +11,9 @@ namespace RecoverKV.Host.Commands.Settings;
 /// <param name="reviewed">The revision of <c>--if-revision</c>; 0 without it.</param>
 internal sealed class ApplyGuard(RecoverKvClient client, SourcePlan plan, long reviewed)
 {
+    // Leased keys that keep changing can fail every attempt.
+    private const int MaxAttempts = 5;
+
     // The keys that were written since the review, and are now as the source wants them.
     private long _done, _doneBytes;
     private Key _firstDone;
@@ -26,8 +29,7 @@ internal sealed class ApplyGuard(RecoverKvClient client, SourcePlan plan, long r
             key => (new RevertCase(key, null, null, false), null));
         await foreach (var ((each, step), change) in rows)
         {
-            // Locks and registrations come and go, and are no settings.
-            if (change is { Before.Lease: 0 } or { After.Lease: 0 })
+            if (IsOfSetting(change))
             {
                 if (!RevertCase.AreAlike(each.Old, each.Now) || each.Old is null && !plan.Prunes)
                     throw Changed(each.Key);
@@ -55,30 +57,54 @@ internal sealed class ApplyGuard(RecoverKvClient client, SourcePlan plan, long r
             : write(operations);
     }
 
-    // Of two runs with one revision, only one succeeds, even if they write different keys.
+    /// <summary>A key that another client has written between the plan and the last write of a run, although the
+    /// source was to own the prefix; null if there is none. No condition can rule that out for every run.</summary>
+    public async Task<Key?> FindOverlapAsync(RevertRun run, CancellationToken cancellation)
+    {
+        var last = run.Progress.LastRevision;
+        if (last - plan.Revision <= run.Revisions || reviewed == 0 && !plan.Prunes) return null;
+        var rows = run.Spool.Steps.ToAsyncEnumerable().PairAsync(
+            step => step.Key, client.KeptChangesAsync(plan.Range, plan.Revision, last, cancellation),
+            change => change.Key, key => new RevertStep(key, RevertAction.SkipChanged));
+        await foreach (var (step, change) in rows)
+            if (!step.IsWrite && IsOfSetting(change)) return step.Key;
+        return null;
+    }
+
+    // Locks and registrations come and go.
+    private static bool IsOfSetting(KeyChange? change) => change is { Before.Lease: 0 } or { After.Lease: 0 };
+
+    // Of two runs with one revision, only one writes, even if they put different keys.
     private async Task<WriteResult> WriteIfUnchangedAsync(
         WriteOperation[] operations, Func<WriteOperation[], Task<WriteResult>> write)
     {
-        Condition[] conditions =
-        [
-            new(plan.Range, ConditionTarget.ModRevision, Comparison.Less, plan.Revision + 1),
-            .. operations.Where(each => each.ExpectedUid > 0)
-                .Select(each => new Condition(KeyRange.Only(each.Key), ConditionTarget.Version, Comparison.Greater, 0)),
-        ];
+        var present = operations.Where(each => each.ExpectedUid > 0)
+            .Select(each => new Condition(KeyRange.Only(each.Key), ConditionTarget.Version, Comparison.Greater, 0));
         var writes = Array.ConvertAll(operations, each =>
             each.Kind == OperationKind.Put ? Operation.Put(each.Key, each.Value) : Operation.Delete(each.Key));
-        try
+        for (var (seen, attempt) = (plan.Revision, 0); attempt < MaxAttempts; attempt++)
         {
-            var result = await client.TransactAsync(new Transaction(conditions, writes, []));
-            return result.Succeeded
-                ? new WriteResult(true, result.Uid, [], Revision: result.Revision)
-                : throw new ConflictException($"the prefix has changed after revision {reviewed}");
+            var unchanged = new Condition(plan.Range, ConditionTarget.ModRevision, Comparison.Less, seen + 1);
+            TransactionResult result;
+            try
+            {
+                result = await client.TransactAsync(new Transaction([unchanged, .. present], writes, []));
+            }
+            catch (InvalidRequestException)
+            {
+                // It exceeds limits.transaction.
+                break;
+            }
+
+            if (result.Succeeded) return new WriteResult(true, result.Uid, [], Revision: result.Revision);
+            await foreach (var change in client.ChangesAsync(plan.Range, seen, result.Revision, default))
+                if (IsOfSetting(change) || Array.Exists(operations, each => each.Key == change.Key))
+                    throw Changed(change.Key);
+            seen = result.Revision;
         }
-        catch (InvalidRequestException)
-        {
-            // It exceeds limits.transaction. A plain write has conditions only on its own keys.
-            return await write(operations);
-        }
+
+        // This has conditions only on its own keys.
+        return await write(operations);
     }
 
     // It begins after the plan has chosen its revision.

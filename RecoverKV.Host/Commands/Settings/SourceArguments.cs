@@ -15,16 +15,17 @@ internal sealed class SourceArguments
     private readonly Option<string?> _prefix = Arguments.Text(
         "--prefix", "PREFIX", "Where the keys belong. A / is added unless it ends with / or :. Required.");
 
-    private readonly Option<string?> _sourcePrefix = Arguments.Text(
-        "--source-prefix", "TEXT",
-        "Take the source's keys that begin with this text, and replace it with the prefix. Default: the prefix if "
-        + "they have it, as in a dump, and otherwise nothing.");
+    private readonly Option<string?> _sourcePrefix = new("--source-prefix")
+    {
+        HelpName = "PREFIX",
+        Description = "Take the source's keys below this prefix, and move them to --prefix. With '', all keys are "
+            + "relative. Default: --prefix if they begin with it, as in a dump, and otherwise ''.",
+    };
 
     private readonly Option<bool> _prune = Arguments.Flag(
         "--prune", "Also delete the keys below the prefix that the source lacks, except those with a lease or TTL.");
 
-    private readonly Option<bool> _force =
-        Arguments.Flag("--force", "Allow an empty prefix, and --prune with an empty source.");
+    private readonly Option<bool> _force = Arguments.Flag("--force", "Allow --prune with an empty source.");
 
     private readonly CommandContext _context;
     private readonly LoadOptions _format;
@@ -46,17 +47,14 @@ internal sealed class SourceArguments
     {
         var (name, isForced) = (parsed.GetRequiredValue(_source), parsed.GetValue(_force));
         var prefix = parsed.GetValue(_prefix) ?? throw new UsageException("--prefix is required");
-        // It usually is a variable that is not set.
-        if (prefix.Length == 0 && !isForced)
-            throw new UsageException("an empty prefix selects all keys; add --force if you mean that");
-        var options = _format.Read(parsed, name);
+        // This is what a variable that is not set leaves.
+        if (prefix.StartsWith("--", StringComparison.Ordinal))
+            throw new UsageException($"--prefix: expected a prefix, got the option {prefix}");
+        var options = _format.Read(parsed, name) with { Prunes = parsed.GetValue(_prune) };
         return async (client, cancellation) =>
         {
             var view = await client.ReadViewAsync(ReadConsistency.Stale, cancellation);
-            var source = new KeySource(name, prefix, view, Warn)
-            {
-                OwnPrefix = ByteForm.Text.KeyOf(_sourcePrefix.Name, parsed.GetValue(_sourcePrefix)),
-            };
+            var source = new KeySource(name, prefix, parsed.GetValue(_sourcePrefix), view, Warn);
             var plan = new SourcePlan(client, view, source, parsed.GetValue(_prune));
             try
             {

@@ -17,6 +17,9 @@ internal sealed record InputOptions(string FileName)
     /// <summary>Whether nested JSON and YAML are read as settings.</summary>
     public bool ReadsSettings { get; init; }
 
+    /// <summary>Whether a row that is skipped by mistake would have its key deleted.</summary>
+    public bool Prunes { get; init; }
+
     public Encoding? Encoding { get; init; }
 
     public byte? Delimiter { get; init; }

@@ -29,10 +29,14 @@ internal static class JsonDetector
     public static bool IsSettings(Sample sample)
     {
         var first = new JsonOutline(sample.Span);
-        if (!IsMap(first) || IsEtcdResponse(first) || IsEtcdEntry(first) || IsConsulEntry(first)) return false;
-        if (first.Properties.Values.Any(type => type is JsonTokenType.StartObject or JsonTokenType.StartArray))
-            return !(first.HasKey && first.HasValue && !first.SpansLines);
-        return sample.IsComplete && !IsLines(sample, first) && !first.Properties.Keys.Any(name => name.Contains('/'));
+        // The outline ignores case, but the programs that write these do not.
+        var isExport = IsEtcdResponse(first) && (Has("\"kvs\""u8) || Has("\"cluster_id\""u8))
+            || Has("\"key"u8) && first.HasKey && (IsEtcdEntry(first) || first.HasValue && !first.SpansLines);
+        return IsMap(first) && !isExport && !IsConsulEntry(first)
+            && (first.Properties.Values.Any(type => type is JsonTokenType.StartObject or JsonTokenType.StartArray)
+                || sample.IsComplete && !first.Properties.Keys.Any(name => name.Contains('/')));
+
+        bool Has(ReadOnlySpan<byte> text) => sample.Span.IndexOf(text) >= 0;
     }
 
     /// <exception cref="UsageException">The input is ambiguous, or the sample is not valid JSON.</exception>

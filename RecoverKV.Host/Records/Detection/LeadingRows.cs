@@ -11,17 +11,22 @@ internal static class LeadingRows
 {
     /// <summary>Returns how many of the rows that are not blank precede the records, and the columns.</summary>
     /// <param name="table">The table.</param>
-    /// <param name="header">Whether the user said that it has a header.</param>
+    /// <param name="options">What the user said about it.</param>
     /// <param name="findings">Receives a note for each skipped row.</param>
     /// <exception cref="UsageException">A row may or may not be a record.</exception>
-    public static (int Count, TableColumns Columns) Find(TableSample table, bool? header, Findings findings)
+    public static (int Count, TableColumns Columns) Find(TableSample table, InputOptions options, Findings findings)
     {
-        var (rows, columns) = (table.Rows, TableColumns.Default);
+        var (rows, columns, header) = (table.Rows, TableColumns.Default, options.Header);
         if (header == false || rows.Count == 0) return (0, columns);
         if (header is null && table.HasHeader && table.LooksLikeDump && IsRecordOfDump(table, findings))
             return (0, columns);
 
         var count = table.HasHeader ? table.HeaderIndex : CountTitles(table);
+        // Without a header below it, a title may be a record that lacks its delimiter.
+        if (options.ReadsSettings && !table.HasHeader
+            && rows[..count].Find(r => !r.IsComment && (options.Prunes || char.IsLower(r.Cell(0).FirstOrDefault())))
+                is { } title)
+            throw new UsageException($"{title.Description} is not a record; --skip-lines {title.Line} skips it");
         foreach (var row in rows[..count])
             findings.Notes.Add($"skipped {row.Description} as a title; use --no-header if it is data");
         if (!table.HasHeader && header is null)

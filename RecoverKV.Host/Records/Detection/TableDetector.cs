@@ -22,7 +22,7 @@ internal static class TableDetector
             findings.Detected.Add($"the delimiter {Excerpt.Of([dialect.Syntax.Delimiter])}");
         if (dialect.Syntax.SkipSpaces) findings.Detected.Add("spaces after the delimiter (--literal keeps them)");
 
-        var (skipped, columns) = LeadingRows.Find(table, options.Header, findings);
+        var (skipped, columns) = LeadingRows.Find(table, options, findings);
         if (skipped > 0 && options.Format is null) RefuseExport(table, skipped, columns);
         if (!dialect.Quoted && HasEmptyLastColumn(table, skipped))
         {

@@ -28,11 +28,15 @@ public sealed class AppliedSettingsSpec
         using var folder = new TemporaryFolder();
         await using var cluster = await RecoverKvTestCluster.StartAsync();
         using var running = Load(builder => builder.AddRecoverKv(cluster.ConnectionString, prefix: "app"));
-        var (file, accepted) = (folder.File("appsettings.json"), 0);
+        var accepted = 0;
         for (var seed = 0; seed < 300; seed++)
         {
             var random = new Random(seed);
             var json = Container(random, depth: 0, isObject: true);
+            // Under another name, a flat object with slashes, or with a key and a value, is read as `load` reads it.
+            var isPlain = !json.Replace("/*", "").Replace("*/", "").Replace("// ", "").Contains('/')
+                && !json.Contains("\"key\"");
+            var file = folder.File(isPlain ? "settings.json" : "appsettings.json");
             await File.WriteAllTextAsync(file, json, new UTF8Encoding(encoderShouldEmitUTF8Identifier: seed % 3 == 0));
 
             var run = await CommandRun.OfAsync(

@@ -54,7 +54,12 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("s.yml", "l: [p, {q: r}]", "l/0=p l/1/q=r")]
     [InlineData("s.yaml", "\uFEFF---\r\na: |\r\n  x\r\n---\r\n", "a=x\n")]
     [InlineData(".env", "# note\nA=1\nB=\"two\"\nA=3\n", "A=3 B=two")]
-    [InlineData("s.csv", "key,value\r\napple,1\r\n", "apple=1")]
+    [InlineData("s.csv", "key,value\r\npear,1\r\n", "pear=1")]
+    [InlineData(".env", "app_name=1\n", "app_name=1")]
+    [InlineData("s.yaml", "db/host: x", "db/host=x")]
+    [InlineData("s.json", "{\"Header\":{\"Title\":\"x\"}}", "Header/Title=x")]
+    [InlineData("s.json", "{\"Key\":\"k\",\"Value\":\"v\",\"M\":{\"a\":1}}", "Key=k M/a=1 Value=v")]
+    [InlineData("s.json", "{\"key\":\"k\",\"issuer\":\"me\"}", "issuer=me key=k")]
     [InlineData("s.tsv", "app\t0\napp/a\t1\napp2/b\t2\n", "a=1")]
     [InlineData("s.json", "{ \"app/a\": true, \"app/b/c\": \"2\" }", "a=true b/c=2")]
     [InlineData("s.json", "// flat\n{ \"On\": true, }", "On=True")]
@@ -82,6 +87,10 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("s.yaml", "just text", "line 1: expected a mapping")]
     [InlineData("s.tsv", "a\t1\nb\t2\nc\t3\nbroken\n", "line 4")]
     [InlineData("s.tsv", "app/a\t1\nother/b\t2\n", "line 2: the key does not begin with")]
+    [InlineData("s.tsv", "app2/a\t1\n", "line 1: the key does not begin with")]
+    [InlineData(".env", "app/a=1\napp_b=2\n", "line 2: the key does not begin with")]
+    [InlineData("s.tsv", "host smtp\n\nport\t25\nuser\tbob\n", "--skip-lines 1")]
+    [InlineData("s.yaml", "a: 1\nb: 2\nz:\n\tq: 1", "line 3")]
     [InlineData("s.yaml", "# nothing\n", "has no keys")]
     [InlineData("s.tsv", "", "has no keys")]
     public async Task A_bad_source_changes_nothing_and_names_its_file_and_line(string name, string text, string error)
@@ -164,6 +173,54 @@ public sealed class ApplySpec : IAsyncLifetime
         Assert.DoesNotContain("=2", await KeysAsync());
     }
 
+    [Theory]
+    [InlineData(1, false, "2", 1, "nothing was changed")]
+    [InlineData(2000, false, "2", 1, "another client wrote app/other meanwhile")]
+    [InlineData(1, false, null, 1, "another client wrote app/other meanwhile")]
+    [InlineData(1, true, "2", 0, "to take this back")]
+    public async Task A_write_to_another_key_of_an_owned_prefix_is_a_conflict_unless_it_is_leased(
+        int keys, bool isLeased, string? reviewed, int code, string error)
+    {
+        await ShellAsync("put app/a 1");
+        var (put, writes) = (new TransactionOperation.Put("app/other", "x"u8.ToArray(), 0, isLeased ? 60_000 : 0), 0);
+        _cluster.Intercept = (_, message, _) =>
+        {
+            if (message is WriteBatch batch && batch.Requests.Any(request => request.Session > 0) && writes++ == 0)
+                _cluster.Write(WriteRequestCodec.Create(-1, 1, 0, [], command: new Transaction([], [put], [])));
+            return false;
+        };
+        var file = Save("s.yaml", string.Concat(Enumerable.Range(0, keys).Select(i => $"k{i}: v\n")));
+
+        var run = await RunAsync("apply", file, reviewed is null ? ["--prune"] : ["--if-revision", reviewed]);
+
+        Assert.Equal(code, run.Code);
+        Assert.Contains(error, run.Error);
+    }
+
+    [Fact]
+    public async Task A_source_prefix_selects_whole_names_and_prunes_nothing_if_it_selects_none()
+    {
+        Save("d/prod/a", "1");
+        Save("d/prod2/b", "2");
+
+        var moved = await RunAsync("apply", _folder.File("d"), "--source-prefix", "prod", "--prune");
+        var mistyped = await RunAsync("apply", _folder.File("d"), "--source-prefix", "prd", "--prune");
+
+        Assert.Equal((0, 2, "app/a=1"), (moved.Code, mistyped.Code, await KeysAsync()));
+    }
+
+    [Fact]
+    public async Task A_change_that_exceeds_the_quota_deletes_nothing()
+    {
+        await ShellAsync("put app/old x");
+        _cluster.Room = _cluster.Room with { FreeBytes = 10_000 };
+
+        var run = await RunAsync(
+            "apply", Save("s.tsv", string.Concat(Enumerable.Range(0, 2000).Select(i => $"k{i}\tv\n"))), "--prune");
+
+        Assert.Equal((3, "app/old=x"), (run.Code, await KeysAsync()));
+    }
+
     [Fact]
     public async Task The_same_command_completes_an_interrupted_change_of_several_transactions()
     {
@@ -229,8 +286,10 @@ public sealed class ApplySpec : IAsyncLifetime
             File.CreateSymbolicLink(_folder.File($"m/{name}"), $"..data/{name}");
 
         await RunAsync("apply", _folder.File("m"));
-
         Assert.Equal("app/color=blue app/mail/host=smtp", await KeysAsync());
+
+        await RunAsync("apply", _folder.Path, "--prune");
+        Assert.Equal("app/m/color=blue app/m/mail/host=smtp", await KeysAsync());
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public sealed class UndoHintSpec : IAsyncLifetime
 
         var run = await RunAsync(Load, "a/1\tx\na/1\ty\n");
 
-        Assert.Contains("with what others wrote to these keys in between", run.Error);
+        Assert.Contains("with all that others wrote to this prefix in between", run.Error);
         Assert.Equal((0, Good.Replace("3", "other")), (await PasteAsync(run), (await RunAsync("scan")).Output));
     }
 
