@@ -16,9 +16,10 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="context">Who lets others in.</param>
 /// <param name="metrics">What the node's process counts.</param>
 /// <param name="host">What runs the node.</param>
+/// <param name="history">Its history files.</param>
 internal sealed class NodeReport(
     ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics,
-    NodeHost host)
+    NodeHost host, DiskHistory history)
 {
     private View _counted = core.View;
     private (View? View, NodeAddress[] Members, NodeAddress[] Learners) _listed = (null, [], []);
@@ -71,9 +72,7 @@ internal sealed class NodeReport(
     /// <param name="id">The id of the request.</param>
     /// <param name="checkpoints">The replica's checkpoints.</param>
     /// <param name="disk">The monitor of its disk.</param>
-    /// <param name="history">How far back its key history reaches.</param>
-    public NodeStatus Status(
-        TimeSpan now, long id, Checkpointer checkpoints, DiskSpaceMonitor disk, HistoryFigures history) => new(
+    public NodeStatus Status(TimeSpan now, long id, Checkpointer checkpoints, DiskSpaceMonitor disk) => new(
         id, folder.Member.Node.Name, settings.Self.Host, settings.Self.Port, Environment.ProcessId, core.Mode(now),
         core.View.Epoch.Value, core.IsSequencer, core.KnownSequencer(now)?.Name, core.Contiguous.Value,
         core.Committed.Value, core.Gap, core.KeyCount, Reason(now, checkpoints.Trouble), core.Applied.Value,
@@ -81,7 +80,7 @@ internal sealed class NodeReport(
     {
         Figures = Figures(core.Space, checkpoints, disk) with
         {
-            History = history,
+            History = history.Figures,
             Outside = Outside(now),
             TakesWrites = core.TakesWrites(now),
             SlowMajority = (long)core.SlowMajority.TotalMilliseconds,

@@ -175,7 +175,7 @@ internal sealed partial class ReplicaActor
                 Sender.Tell(ViewFor(request.Id), _gateway);
                 break;
             case NodeStatusRequest request:
-                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room, History.Figures), _gateway);
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
                 break;
             case CheckpointNode request:
                 // A client that asks for a new checkpoint has abandoned its backup of the current one.

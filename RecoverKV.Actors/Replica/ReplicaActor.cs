@@ -199,7 +199,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Start(RestoredReplica? restored, long events, string? lostTail)
     {
         _report = new NodeReport(
-            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host);
+            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host,
+            History);
         _checkpoints = new Checkpointer(
             _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
             restored?.Keys ?? 0)
