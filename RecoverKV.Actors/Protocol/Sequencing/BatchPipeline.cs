@@ -62,14 +62,19 @@ internal sealed class BatchPipeline(
             && LeaseClock.IsEntry(only.Batch.Requests[^1])
             && context.Now - only.SentAt < context.Timing.ResendInterval);
 
-    // The slowest in-sync member sets the size, because every commit waits for it.
+    // The slowest in-sync member sets the size, because every commit waits for it. The batches in flight must be
+    // able to fill its window, which otherwise never grows behind a slow disk.
     private long BatchBytes
     {
         get
         {
             long bytes = _options.BatchBytes;
             foreach (var member in followers.InSync)
-                if (member != followers.Own) bytes = Math.Min(bytes, member.Window.Flow.MessageBytes);
+            {
+                if (member != followers.Own && member.Window.Flow is var flow)
+                    bytes = Math.Min(bytes, Math.Max(flow.MessageBytes, flow.Bytes / _options.BatchesInFlight));
+            }
+
             return bytes;
         }
     }

@@ -49,6 +49,23 @@ public sealed class FlowControlSpec
         Assert.InRange(link.Run(seconds: 1).Delivered, 90_000_000, 110_000_000);
     }
 
+    // Seed 15067.
+    [Fact]
+    public void Batches_grow_behind_slow_disks_although_only_one_is_in_flight()
+    {
+        var kit = Sequencer(options: options => OfNode(options) with { BatchesInFlight = 1 });
+        var writes = Enumerable.Range(1, 300).Select(n => Write(1, n, Put("k", new string('v', 10_000))));
+        var batch = kit.Submit(Ann, [.. writes]).SentTo(2).OfType<Append>().Single().Batch;
+
+        for (var i = 0; i < 6; i++)
+        {
+            kit.Run(1200, contiguous: batch.First.Value - 1, 2, 3);
+            batch = kit.AllAcknowledge(batch.Last.Value).SentTo(2).OfType<Append>().Last().Batch;
+        }
+
+        Assert.InRange(batch.Requests.Count, 20, 300);
+    }
+
     [Fact]
     [ScriptOf(InjectedBugs.WindowStartsLarge)]
     public void Batches_entries_and_parts_start_with_one_small_message()
