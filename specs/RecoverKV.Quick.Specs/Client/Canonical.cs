@@ -19,7 +19,7 @@ internal static class Canonical
     private static readonly string[] InternalFields =
     [
         "Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal",
-        "History", "Time",
+        "History", "Time", "MaxBytes",
     ];
 
     internal static string Text(object? value, Type? declared = null) => value switch
@@ -41,6 +41,14 @@ internal static class Canonical
         bool b => b ? "1" : "0",
         TransactionOperation o => OneOfFour(o),
         (long lease, long granted) => Text(new V1.EndedLease { Lease = lease, Granted = granted }),
+        UndoRoom room => Text(new V1.DeleteRoom
+        {
+            SmallBytes = room.Bytes,
+            KeepSeconds = room.KeepSeconds,
+            Outgrown = room.IsOutgrown,
+            KnowsGrowth = room.FreeBytes is not null,
+            GrowthBytes = room.FreeBytes ?? 0,
+        }),
         _ => Properties(value),
     };
 
@@ -76,10 +84,13 @@ internal static class Canonical
             // These are only other forms of the value.
             .Where(p => value is not KeyValue || p.Name != "Text")
             .Where(p => !p.IsDefined(typeof(JsonIgnoreAttribute)))
-            .OrderBy(p => p.Name, StringComparer.Ordinal)
-            .Select(p => $"{p.Name}={Text(Get(value, p), p.PropertyType)}");
+            .OrderBy(NameInSchema, StringComparer.Ordinal)
+            .Select(p => $"{NameInSchema(p)}={Text(Get(value, p), p.PropertyType)}");
         return "{" + string.Join(",", properties) + "}";
     }
+
+    private static string NameInSchema(PropertyInfo property) =>
+        property.PropertyType == typeof(UndoRoom) ? nameof(V1.DeleteRoom) : property.Name;
 
     private static object? Get(object value, PropertyInfo property) => (value, property.Name) switch
     {
