@@ -405,8 +405,8 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
 
     /// <summary>A part of a node's checkpoint, for a backup; null if it does not answer.</summary>
     internal Task<BackupPart?> BackupPartAsync(
-        string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
-        ClientCall.Run(() => Admin.BackupPartAsync(node, at, after, cancellation));
+        string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation, int maxBytes = 0) =>
+        ClientCall.Run(() => Admin.BackupPartAsync(node, at, after, maxBytes, cancellation));
 
     /// <summary>
     /// Stops a node. Intended for tests: the node refuses unless it runs with <c>recoverkv.chaos = on</c>.

@@ -29,9 +29,6 @@ internal sealed class DiskReads(
     // Of clients that make backups.
     private const int MaxForBackups = 4;
 
-    // A thousand small records: while a part is encoded, this node does nothing else, and writes wait for it.
-    private int PartBytes => Math.Min(core.Options.FetchBytes, 128 * 1024);
-
     // Each part costs the peer a transaction.
     private int PeerPartBytes => load.IsPresent && !core.RepairSource.Receivers.AreUrgent
         ? Math.Min(core.Options.FetchBytes, 256 * 1024)
@@ -90,7 +87,10 @@ internal sealed class DiskReads(
             _backups[client] = now;
         }
 
-        var bytes = Math.Min(PartBytes, core.Options.AnswerBytes);
+        // While a part is sent, the answers to other clients wait for it.
+        var inRows = request.MaxBytes > 0;
+        var wanted = inRows && !load.IsPresent ? request.MaxBytes : BackupRequest.SmallPart;
+        var bytes = Math.Min(core.RepairSource.BytesFor(wanted), core.Options.AnswerBytes);
         var (cluster, frame) = (core.Cluster, core.View.FrameSize);
         _forBackups++;
         OwnThread.Run(() =>
@@ -98,7 +98,7 @@ internal sealed class DiskReads(
             // What a client sends says nothing of the disk.
             var after = request.After.IsEmpty
                 ? null : UnknownFormatException.UnlessKnown(() => StateCodec.DecodeCursor(request.After));
-            return File.Exists(store) && CheckpointReader.Part(store, at, after, bytes) is { } part
+            return File.Exists(store) && CheckpointReader.Part(store, at, after, bytes, inRows) is { } part
                 ? new BackupRead(
                     client, new BackupPart(id, part.At.Value, StateCodec.Encode(part.Chunk), cluster, frame),
                     part.Chunk.Next is null, null)

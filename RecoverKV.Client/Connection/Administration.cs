@@ -192,13 +192,13 @@ internal sealed class Administration(
 
     /// <summary>A part of a node's checkpoint; null if the node does not answer within the deadline.</summary>
     internal async Task<BackupPart?> BackupPartAsync(
-        string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation)
+        string node, long at, ReadOnlyMemory<byte> after, int maxBytes, CancellationToken cancellation)
     {
-        var end = End();
-        while (clock() < end)
+        // The link may have become too slow for a large part.
+        for (var end = End(); clock() < end; maxBytes = Math.Min(maxBytes, BackupRequest.SmallPart))
         {
             if (await requests.AskAsync<BackupPart>(
-                map.Named(node), id => new BackupRequest(id, at, after),
+                map.Named(node), id => new BackupRequest(id, at, after) { MaxBytes = maxBytes },
                 deadline / BackupTries, cancellation).ConfigureAwait(false) is { } part)
                 return part.Error == AccessError.None
                     ? part

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
@@ -15,6 +16,10 @@ internal static class StateParts
 {
     private static readonly TimeSpan CatchUp = TimeSpan.FromMilliseconds(200);
     private const int MaxTries = 50;
+
+    // A part that arrives this soon shows a link that has time for a large one.
+    private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(100);
+    private const int LargePart = 8 * BackupRequest.SmallPart;
 
     /// <summary>The <see cref="PartsAsync">parts</see> of a backup, each with the description of the whole.</summary>
     /// <exception cref="NotDoneException">The parts or the membership cannot be read.</exception>
@@ -38,7 +43,8 @@ internal static class StateParts
         }
     }
 
-    /// <summary>All parts, in the order of the keys; the last one has no next.</summary>
+    /// <summary>All parts, in the order of the keys; the last one has no next. The node reads the next part
+    /// while the caller works on the current one.</summary>
     /// <param name="client">The store.</param>
     /// <param name="node">The node whose checkpoint it is to be; null for one that is ALIVE, best one that does not
     /// lead.</param>
@@ -52,14 +58,32 @@ internal static class StateParts
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (from, first) = await BeginAsync(client, node, consistency == ReadConsistency.Stale, cancellation);
-        for (var part = first; ;)
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (coming, maxBytes) = (Task.FromResult(first), BackupRequest.SmallPart);
+        try
         {
-            var chunk = StateCodec.DecodeChunk(part.Part);
-            yield return (part, chunk);
-            if (chunk.Next is not { } next) break;
-            part = await AskAsync(client, from, part.At, StateCodec.Encode(next), cancellation);
-            if (part.At < 0)
-                throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
+            while (coming is not null)
+            {
+                var part = await coming;
+                var chunk = StateCodec.DecodeChunk(part.Part);
+                coming = chunk.Next is { } next ? NextAsync(next) : null;
+                yield return (part, chunk);
+            }
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            if (coming is not null) await ((Task)coming).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<BackupPart> NextAsync(StateCursor after)
+        {
+            var began = Stopwatch.GetTimestamp();
+            var part = await AskAsync(client, from, first.At, StateCodec.Encode(after), maxBytes, ended.Token);
+            maxBytes = Stopwatch.GetElapsedTime(began) < Quick ? LargePart : BackupRequest.SmallPart;
+            return part.At >= 0
+                ? part
+                : throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
         }
     }
 
@@ -67,7 +91,8 @@ internal static class StateParts
     /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
     public static BackupInfo? Save(CheckpointFile file, BackupInfo info, StateChunk chunk)
     {
-        file.Take(info.At, chunk.Part);
+        // A node sends large parts while it has no other clients, so nobody waits for a disk that it may share.
+        file.Take(info.At, chunk.Part, hurries: chunk.Part.Bytes > 2 * BackupRequest.SmallPart);
         return chunk.Next is null ? Backup.Finish(file, info) : null;
     }
 
@@ -90,7 +115,7 @@ internal static class StateParts
                 for (var tries = 0; tries < MaxTries; tries++)
                 {
                     await client.CheckpointAsync(giver, cancellation);
-                    var part = await AskAsync(client, giver, -1, default, cancellation);
+                    var part = await AskAsync(client, giver, -1, default, BackupRequest.SmallPart, cancellation);
                     if (part.At >= needed) return (giver, part);
                     // It gives this one to nobody.
                     await Task.Delay(CatchUp, cancellation);
@@ -121,8 +146,9 @@ internal static class StateParts
     }
 
     private static async Task<BackupPart> AskAsync(
-        RecoverKvClient client, string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
-        await client.BackupPartAsync(node, at, after, cancellation)
+        RecoverKvClient client, string node, long at, ReadOnlyMemory<byte> after, int maxBytes,
+        CancellationToken cancellation) =>
+        await client.BackupPartAsync(node, at, after, cancellation, maxBytes)
         ?? throw new NotDoneException($"Node {node} is not responding.");
 
     /// <summary>All keys with their values, in their order, as they are at one uid.</summary>
@@ -132,8 +158,16 @@ internal static class StateParts
     {
         await foreach (var (_, chunk) in PartsAsync(client, null, ReadConsistency.Linearizable, cancellation))
         {
-            foreach (var record in chunk.Part.Keys) yield return ItemOf(record);
+            foreach (var record in WithoutRows(chunk).Part.Keys) yield return ItemOf(record);
         }
+    }
+
+    /// <summary>Replaces the stored rows in a chunk by their keys.</summary>
+    public static StateChunk WithoutRows(StateChunk chunk)
+    {
+        foreach (var row in chunk.Part.Rows) chunk.Part.Keys.AddRange(new KeyBlock(row.Records.Span).ToRecords());
+        chunk.Part.Rows.Clear();
+        return chunk;
     }
 
     /// <summary>A key as a scan returns it.</summary>

@@ -60,6 +60,25 @@ public sealed class CheckpointSpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task An_idle_node_sends_large_parts_in_rows_only_to_a_client_that_asks_for_them()
+    {
+        var cluster = await StartAsync();
+        await Load.WriteAsync(cluster, "before", 300, valueLength: 1000);
+        var node = cluster.Nodes[1];
+        await using var client = await RecoverKvClient.ConnectAsync([$"{node.Host}:{node.Port}"]);
+        await client.CheckpointAsync(node.Name);
+
+        async Task<StatePart> FirstAsync(int maxBytes) => StateCodec.DecodeChunk(
+            (await client.BackupPartAsync(node.Name, -1, default, default, maxBytes))!.Part).Part;
+        var large = await Poll.UntilAsync(() => FirstAsync(int.MaxValue), part => part.KeyCount >= 300);
+        var small = await FirstAsync(0);
+
+        Assert.Empty(large.Keys);
+        Assert.Empty(small.Rows);
+        Assert.InRange(small.Keys.Count, 1, BackupRequest.SmallPart / 1000);
+    }
+
+    [Fact]
     public async Task A_checkpoint_that_a_reader_finds_damaged_is_made_anew_while_the_node_runs()
     {
         var cluster = await StartAsync();

@@ -45,13 +45,14 @@ internal static class AdminCodec
         writer.Int(1, request.Id);
         writer.Int(2, request.At);
         writer.Bytes(3, request.After.Span);
+        writer.Int(4, request.MaxBytes);
         return writer;
     }
 
     internal static BackupRequest DecodeBackupRequest(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new BackupRequest(Id: m.Int(1), At: m.Int(2), After: m.Bytes(3));
+        return new BackupRequest(Id: m.Int(1), At: m.Int(2), After: m.Bytes(3)) { MaxBytes = m.Int32(4) };
     }
 
     internal static WireWriter Encode(BackupPart part)

@@ -128,7 +128,15 @@ public sealed record CheckpointNode(long Id) : IClientMessage;
 /// <param name="At">The uid of the checkpoint; -1 for the one that there is.</param>
 /// <param name="After">Where the part before ended, as its answer says; empty for the first.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage;
+public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage
+{
+    /// <summary>The size of a part that neither a slow link nor the node's other clients wait long for.</summary>
+    internal const int SmallPart = 128 * 1024;
+
+    /// <summary>The largest part that the client wants, with the keys in stored rows. With 0, it gets a
+    /// <see cref="SmallPart"/> with single keys.</summary>
+    internal int MaxBytes { get; init; }
+}
 
 /// <summary>The answer to <see cref="BackupRequest"/>.</summary>
 /// <param name="Id">The id of the request.</param>

@@ -244,7 +244,7 @@ internal static class BackupCommands
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var writing = BackupWriter.WriteAsync(StateParts.ReadAsync(client, node, cancellation), path, chunk =>
         {
-            (keys, total) = (keys + chunk.Part.Keys.Count, Math.Max(total, chunk.Totals.Keys));
+            (keys, total) = (keys + chunk.Part.KeyCount, Math.Max(total, chunk.Totals.Keys));
             started.TrySetResult();
         });
         // How many keys there are is known with the first part, for which the node has to write its checkpoint.

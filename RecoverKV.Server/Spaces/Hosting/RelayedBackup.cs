@@ -28,7 +28,9 @@ internal static class RelayedBackup
         var isFirst = true;
         await foreach (var (info, chunk) in parts)
         {
-            byte[][] messages = isFirst ? [HeaderOf(info), StateCodec.Encode(chunk)] : [StateCodec.Encode(chunk)];
+            // The client may be of a release that knows no rows.
+            var part = StateCodec.Encode(StateParts.WithoutRows(chunk));
+            byte[][] messages = isFirst ? [HeaderOf(info), part] : [part];
             isFirst = false;
             foreach (var message in messages)
             {

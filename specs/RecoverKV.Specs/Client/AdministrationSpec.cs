@@ -143,6 +143,35 @@ public sealed class AdministrationSpec
     }
 
     [Fact]
+    public async Task The_next_part_is_requested_while_the_caller_holds_one_and_a_slow_link_gets_small_parts()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        var asked = new ConcurrentQueue<int>();
+        var next = new StateCursor(StateKind.Keys, "k"u8.ToArray());
+        var chunk = StateCodec.Encode(new StateChunk(new StatePart(), next, new KeyValueState().Totals));
+        cluster.Intercept = (_, message, reply) =>
+        {
+            if (message is CheckpointNode order) reply(new AdminReply(order.Id, true));
+            if (message is MembershipRequest list) reply(Listing(list, cluster.View()));
+            if (message is not BackupRequest part) return false;
+            asked.Enqueue(part.MaxBytes);
+            Task.Delay(200).ContinueWith(_ => reply(new BackupPart(part.Id, 5, chunk)), TaskScheduler.Default);
+            return true;
+        };
+
+        await using var parts =
+            StateParts.PartsAsync(client, null, ReadConsistency.Linearizable, default).GetAsyncEnumerator();
+        for (var held = 1; held <= 3; held++)
+        {
+            Assert.True(await parts.MoveNextAsync());
+            await Poll.UntilAsync(() => Task.FromResult(asked.Count), count => count > held);
+        }
+
+        Assert.All(asked, bytes => Assert.Equal(BackupRequest.SmallPart, bytes));
+    }
+
+    [Fact]
     public async Task No_state_is_taken_on_the_word_of_a_sequencer_that_has_been_replaced()
     {
         await using var cluster = new FakeCluster();

@@ -123,7 +123,8 @@ internal static class ClientMessageGen
                 Gen.Select(Number, Gen.Bool, MaybeText).Select((i, c, s) => new StopNode(i, c, s))),
             [typeof(CheckpointNode)] = Of(Number.Select(i => new CheckpointNode(i))),
             [typeof(BackupRequest)] = Of(
-                Gen.Select(Number, Number, Bytes).Select((i, a, b) => new BackupRequest(i, a, b))),
+                Gen.Select(Number, Number, Bytes, Number32)
+                    .Select((i, a, b, m) => new BackupRequest(i, a, b) { MaxBytes = m })),
             [typeof(BackupPart)] = Of(
                 Gen.Select(Number, Number, Bytes, Id, Number32, Error, MaybeText)
                     .Select((i, a, b, c, f, e, t) => new BackupPart(i, a, b, c, f) { Error = e, Text = t })),
