@@ -49,11 +49,12 @@ internal static class GcTuner
 
     private static async Task RunAsync()
     {
-        var (growth, quiet) = (new Growth(), new QuietPeriods());
+        var (growth, quiet, small) = (new Growth(), new QuietPeriods(), new SmallHeap());
         for (var allocated = 0L; ;)
         {
             // An idle node is woken once per interval.
             var isIdle = GC.GetTotalAllocatedBytes() - allocated < Idle;
+            small.Check(isIdle);
             allocated = GC.GetTotalAllocatedBytes();
             var checks = isIdle ? 1 : GrowthChecks;
             for (var i = 0; i < checks; i++)
@@ -99,6 +100,41 @@ internal static class GcTuner
             if (!isQuiet || !isDue) return;
             _collected = (now, Stopwatch.GetTimestamp());
             Collect();
+        }
+    }
+
+    // Only a blocking collection returns the heap's free pages to the system. Its pause grows with the heap, and must
+    // stay far below drop-after.
+    private sealed class SmallHeap
+    {
+        private const long MaxBytes = 16L * 1024 * 1024;
+        private const int IdleTimesToShrink = 5;
+
+        private int _idleTimes;
+        private long? _collectedAt;
+
+        public void Check(bool isIdle)
+        {
+            if (!isIdle) (_idleTimes, _collectedAt) = (0, null);
+            else if (_collectedAt is { } at) KeepSmall(at);
+            else if (++_idleTimes == IdleTimesToShrink - 1 && Bytes < 4 * MaxBytes) Collect();
+            else if (_idleTimes == IdleTimesToShrink && Bytes < MaxBytes) Shrink();
+        }
+
+        private static long Bytes => GC.GetTotalMemory(forceFullCollection: false);
+
+        private void Shrink()
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            _collectedAt = GC.GetTotalAllocatedBytes();
+        }
+
+        // Heartbeats would otherwise touch all pages of generation 0 again.
+        private void KeepSmall(long collectedAt)
+        {
+            if (GC.GetTotalAllocatedBytes() - collectedAt < Idle) return;
+            GC.Collect(0);
+            _collectedAt = GC.GetTotalAllocatedBytes();
         }
     }
 
