@@ -64,7 +64,9 @@ internal sealed class PacedWriters(SimulatedCluster cluster, byte name, int call
     {
         if (!_open.ContainsKey(answer.Number)) return;
         _open[answer.Number] = (attempt.Operation, null);
-        if (answer.Status != WriteStatus.Done) return;
+        // A store that is short of memory may have forgotten the result of a write that is resent. That is final too.
+        var isForgotten = cluster.Scenario.IsShortOfResults && _session > 0 && answer.Status == WriteStatus.Expired;
+        if (answer.Status != WriteStatus.Done && !isForgotten) return;
         _open.Remove(answer.Number);
         if (_session == 0) _session = answer.Uid;
         else Written += valueBytes;
