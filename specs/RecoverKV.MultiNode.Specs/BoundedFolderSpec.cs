@@ -19,7 +19,7 @@ public sealed class BoundedFolderSpec : IDisposable
     /// <summary>
     /// The state is some 100 KB here. Of the journal there are the writes since the last checkpoint was begun (1 MiB,
     /// and what came while it was made), 256 KiB for peers twice (log-memory, log.keep), as much again before the file
-    /// gets shorter. Of history there is 1 MiB.
+    /// gets shorter. Of history there is 1 MiB, and 2 MiB in its files.
     /// </summary>
     private const long Bound = 16 * MiB;
 
@@ -34,7 +34,7 @@ public sealed class BoundedFolderSpec : IDisposable
     {
         await using var up = await RunningUp.StartWithSettingsAsync(
             _folder.Path, "checkpoint.bytes=1MiB", "log.keep=256KiB", "log-memory=256KiB", "durability=os",
-            "history.keep-bytes=1MiB");
+            "history.keep-bytes=1MiB", "history.keep-disk=2MiB");
         await using var client = await RecoverKvClient.ConnectAsync(up.Contact.Split(','));
         var value = new byte[200];
         long written = 0;
