@@ -6,6 +6,8 @@ namespace RecoverKV.Specs.Spaces;
 /// <summary>A node process whose data directory is a small file system, in a mount namespace.</summary>
 internal sealed class SmallVolumeNode : IAsyncDisposable
 {
+    private const int NoSpace = 28; // ENOSPC
+
     private readonly TemporaryFolder _folder = new();
     private readonly List<RecoverKvClient> _clients = [];
     private readonly int _port = Ports.Next();
@@ -47,8 +49,9 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     public bool HasOpenJournals => Directory.GetDirectories($"{Data}/spaces")
         .Any(path => new FileInfo($"{path}/journal.db-wal") is { Exists: true, Length: > 0 });
 
-    public long HistoryBytes => new DirectoryInfo(Data).GetFiles("*.changes", SearchOption.AllDirectories)
-        .Sum(file => file.Exists ? file.Length : 0);
+    public long HistoryBytes => SizeOf("*.changes");
+
+    public long JournalBytes => SizeOf("journal.db");
 
     public string Contact => $"127.0.0.1:{_port}";
 
@@ -81,8 +84,17 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     }
 
     /// <summary>Takes all but so many bytes of the volume.</summary>
-    public void Leave(long bytes) =>
-        File.WriteAllBytes($"{Data}/spaces/filler", new byte[new DriveInfo(Data).AvailableFreeSpace - bytes]);
+    public void Leave(long bytes)
+    {
+        try
+        {
+            File.WriteAllBytes($"{Data}/spaces/filler", new byte[new DriveInfo(Data).AvailableFreeSpace - bytes]);
+        }
+        catch (IOException e) when (bytes == 0 && e.HResult == NoSpace)
+        {
+            // The node has taken some of them meanwhile.
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -92,6 +104,9 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
         _shell.Dispose();
         _folder.Dispose();
     }
+
+    private long SizeOf(string pattern) => new DirectoryInfo(Data).GetFiles(pattern, SearchOption.AllDirectories)
+        .Sum(file => file.Exists ? file.Length : 0);
 
     private async Task<RecoverKvClient> ConnectAsync(string? space)
     {
