@@ -5,7 +5,7 @@ using RecoverKV.Actors.Configuration;
 namespace RecoverKV.Host;
 
 /// <summary>
-/// Requests background garbage collections where .NET would keep too much garbage. The GC runs only when something is
+/// Requests garbage collections where .NET would keep too much garbage. The GC runs only when something is
 /// allocated, so an idle node would keep the garbage of its last burst. Under load, the GC lets large arrays grow to a
 /// multiple of the live data, although those of the state are cheap to scan.
 /// </summary>

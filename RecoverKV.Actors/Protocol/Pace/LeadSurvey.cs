@@ -39,7 +39,7 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
             ? Times.Max(Times.Max(own, majority), TimeSpan.FromTicks(1))
             : TimeSpan.Zero;
 
-    /// <summary>A heartbeat asks for a survey. A member that is far behind takes no part, because the probes of five
+    /// <summary>A heartbeat asks for a survey. A member that is far behind is excluded, because the probes of five
     /// members use most of what a link of 1 Mbit/s has to spare for catching up.</summary>
     public void Continue(Uid committed)
     {

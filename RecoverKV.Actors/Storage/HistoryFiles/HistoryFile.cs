@@ -19,7 +19,9 @@ internal sealed record HistoryFile(string Directory, long Number, long After, ui
     public static bool IsLoss(Exception e) => e is FormatException or FileNotFoundException
         or DirectoryNotFoundException or IOException { HResult: InputOutputError };
 
-    /// <summary>Opens it, and tries again for two seconds after a failure that may pass.</summary>
+    /// <summary>Opens it, and tries again for two seconds after a failure that may pass. Unlike
+    /// <see cref="DurableFiles.WhenClosed"/>, it does so on every system, because a failed append costs all
+    /// files.</summary>
     public SafeFileHandle Open(FileMode mode = FileMode.Open, FileAccess access = FileAccess.Read)
     {
         for (var attempt = 1; ; attempt++, Thread.Sleep(100))
