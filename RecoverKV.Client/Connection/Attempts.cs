@@ -24,6 +24,10 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
     /// disk.</summary>
     internal bool IsPatient { get; init; }
 
+    /// <summary>Whether the response can take seconds to cross a slow link, where a second copy would delay
+    /// both.</summary>
+    internal bool MayBeLarge { get; init; }
+
     /// <summary>Makes one attempt. Returns the response, or null if the caller should try again.</summary>
     internal async Task<T?> AskAsync<T>(
         NodeRoute node, Func<long, IClientMessage> request, long deadline, CancellationToken cancellation)
@@ -37,7 +41,7 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
             var now = clock();
             if (node.ViewChangedAfter(askedAt)) return null;
             if (IsPatient) end = Math.Min(deadline, Math.Max(end, node.LastHeard + timeout));
-            if (now >= end)
+            if (now >= end && !(now < deadline && MayBeArriving(node, askedAt, now)))
             {
                 if (node.LastHeard <= askedAt) node.Suspect();
                 else _timeouts++;
@@ -75,4 +79,9 @@ internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<lo
 
         void Resume() => resumed.TrySetResult();
     }
+
+    // The node is sending, and its response to a later probe is still behind that. The limit leaves time for a node
+    // with a better link.
+    private bool MayBeArriving(NodeRoute node, long askedAt, long now) =>
+        MayBeLarge && now - node.LastHeard < timeout && !node.HasGot(askedAt) && now - askedAt < 4 * timeout;
 }

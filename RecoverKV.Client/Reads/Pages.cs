@@ -45,7 +45,11 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
         var what = request.History is null ? "scan"
             : request.History is { AsWriter: true } or { After: long.MaxValue } ? "request"
             : "history request";
-        var attempts = new Attempts(map, requests, clock, FirstTimeout) { IsPatient = request.History is not null };
+        var attempts = new Attempts(map, requests, clock, FirstTimeout)
+        {
+            IsPatient = request.History is not null,
+            MayBeLarge = true,
+        };
         while (true)
         {
             if (map.Replaced is { } why) throw new NotDoneException($"The {what} failed: {why}");

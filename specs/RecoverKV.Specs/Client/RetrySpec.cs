@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Reads;
 
 namespace RecoverKV.Specs.Client;
 
@@ -82,6 +83,32 @@ public sealed class RetrySpec
 
         Assert.Equal(ids[1], ids[2]);
         Assert.NotNull(await second.WaitAsync(Timeout));
+    }
+
+    [Theory]
+    [InlineData(1_500, false, 1)]
+    [InlineData(1_500, true, 2)]
+    [InlineData(4_000, false, 2)]
+    public async Task A_page_that_may_still_be_arriving_is_not_requested_again(
+        int milliseconds, bool hasAnsweredProbe, int expected)
+    {
+        var (node, requests) = (_h.Map.Named("a"), new ConcurrentQueue<ScanRequest>());
+        _h.Send = (_, message) =>
+        {
+            if (message is ScanRequest scan) requests.Enqueue(scan);
+        };
+        var page = new Pages(_h.Map, _h.PendingRequests, () => _h.Now, TimeSpan.FromSeconds(10), only: "a")
+            .NextAsync(new ScanRequest(0, ReadConsistency.Stale, default, 1), default);
+
+        var later = _h.Now + milliseconds;
+        node.Heard(later);
+        if (hasAnsweredProbe) node.Answered(later, later);
+        _h.Now = later;
+        await Poll.UntilAsync(() => node.IsProbed || requests.Count > 1);
+
+        Assert.Equal(expected, requests.DistinctBy(request => request.Id).Count());
+        _h.Receive("a", new ScanReply(requests.Last().Id, ReadStatus.Done, [], default));
+        await page.WaitAsync(Timeout);
     }
 
     [Fact]
