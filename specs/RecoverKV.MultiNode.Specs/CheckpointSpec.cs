@@ -79,6 +79,28 @@ public sealed class CheckpointSpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task A_node_returns_to_small_parts_while_the_cluster_has_writes()
+    {
+        var cluster = await StartAsync();
+        await Load.WriteAsync(cluster, "before", 300, valueLength: 1000);
+        var node = cluster.Nodes[1];
+        await using var client = await RecoverKvClient.ConnectAsync([$"{node.Host}:{node.Port}"]);
+        await client.CheckpointAsync(node.Name);
+        async Task<int> PartBytesAsync() =>
+            (await client.BackupPartAsync(node.Name, -1, default, default, int.MaxValue))!.Part.Length;
+        await Poll.UntilAsync(PartBytesAsync, bytes => bytes > 2 * BackupRequest.SmallPart);
+
+        var round = 0;
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await Load.WriteAsync(cluster, $"during {round++}", 100);
+                return await PartBytesAsync();
+            },
+            bytes => bytes is > BackupRequest.SmallPart / 2 and <= BackupRequest.SmallPart + 1000);
+    }
+
+    [Fact]
     public async Task A_checkpoint_that_a_reader_finds_damaged_is_made_anew_while_the_node_runs()
     {
         var cluster = await StartAsync();
