@@ -55,6 +55,8 @@ internal static class Backup
     /// <summary>The name of the temporary directory in which a restore builds a data directory.</summary>
     internal const string Unfinished = "restoring";
 
+    private const int CopyBytes = 1024 * 1024;
+
     // Entries of the restored cluster begin in a view of their own.
     private static readonly Epoch First = new(1);
 
@@ -95,7 +97,7 @@ internal static class Backup
 
     /// <summary>Reads and verifies a whole backup.</summary>
     /// <exception cref="BadBackupException">The file is damaged, incomplete, too new, or not a backup.</exception>
-    public static BackupInfo Verify(string path)
+    public static BackupInfo Verify(string path, CheckpointRows.KeyAction? eachKey = null)
     {
         if (!File.Exists(path))
             throw new BadBackupException(
@@ -118,7 +120,7 @@ internal static class Backup
                     $"{path} is the checkpoint of {head.Replica}, not a backup; create one with `recoverkv backup`");
             if (JournalFile.Scalar(connection, "PRAGMA quick_check(1)") as string is var check and not "ok")
                 throw new BadBackupException($"{path} is damaged: {check?.ReplaceLineEndings(" ")}");
-            if (head.Totals.Differs(CheckpointReader.Sum(connection)) is { } wrong)
+            if (head.Totals.Differs(CheckpointReader.Sum(connection, eachKey)) is { } wrong)
                 throw new BadBackupException($"{path} is damaged: its contents do not match its header ({wrong})");
             if (head.Replica != Unsealed && !BackupSeal.IsWhole(path))
                 throw new BadBackupException($"{path} is damaged: checksum mismatch");
@@ -151,10 +153,11 @@ internal static class Backup
         string path, string directory, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
         Restore(path, Verify(path), directory, nodes, bump, check);
 
-    /// <summary>Restores a backup that has just been written or verified, without verifying it again.</summary>
+    /// <summary>Restores a backup that has just been written or verified, without verifying it again. Unless it
+    /// <paramref name="hurries"/>, it syncs in small steps, which leaves the disk to a running node.</summary>
     public static (BackupInfo Backup, Guid Cluster) Restore(
         string path, BackupInfo backup, string directory, IReadOnlyList<string> nodes, long bump,
-        Action<string>? check = null)
+        Action<string>? check = null, bool hurries = false)
     {
         var info = backup.Bumped(bump);
         CheckTargets(directory, nodes);
@@ -168,7 +171,7 @@ internal static class Backup
                 var target = Path.Combine(directory, member.Node.Name);
                 var temporary = NewStaging(target);
                 made.Add((temporary, target));
-                Restore(path, temporary, member, view, info);
+                Restore(path, temporary, member, view, info, hurries);
                 check?.Invoke(Path.Combine(temporary, CheckpointFile.Name));
             }
 
@@ -257,7 +260,8 @@ internal static class Backup
         }
     }
 
-    private static void Restore(string path, string directory, MemberId member, View view, BackupInfo info)
+    private static void Restore(
+        string path, string directory, MemberId member, View view, BackupInfo info, bool hurries = false)
     {
         DurableFiles.CreateDirectory(directory);
         var (id, store, journal) = (
@@ -267,7 +271,13 @@ internal static class Backup
         using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
         using (var to = PrivateFile.Create(store))
         {
-            from.CopyTo(to);
+            var buffer = new byte[CopyBytes];
+            while (from.Read(buffer) is > 0 and var read)
+            {
+                to.Write(buffer, 0, read);
+                if (hurries) FileSync.TryWriteBack(to.SafeFileHandle, store, to.Position - read, read, waits: false);
+            }
+
             // Remove the seal and any snapshot trailer.
             to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
         }
@@ -281,7 +291,7 @@ internal static class Backup
             file.Write(new StatePart { HistoryFrom = info.Totals.FirstChange });
             file.Finish(Head(id, view.Cluster, info.Totals, new LogBase(
                 info.At, facts.Length, facts.Length + 1, info.At, [], promised, view,
-                info.At, info.At, info.At, info.At)));
+                info.At, info.At, info.At, info.At)), hurries);
         }
 
         var writer = Guid.NewGuid().ToString();

@@ -18,9 +18,20 @@ internal readonly record struct BackupNeeds(long Memory, long Disk)
     public static BackupNeeds Of(string path, BackupInfo info)
     {
         using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        var memory = info.Totals.Leases * LeaseTable.BytesOfLease;
+        var keyBytes = 0L;
         CheckpointRows.ForEachKey(
-            connection, (key, value, fields, _) => memory += KeyTable.BytesOf(key, value, fields));
-        return new BackupNeeds(memory, 3 * new FileInfo(path).Length + Journal);
+            connection, (key, value, fields, _) => keyBytes += KeyTable.BytesOf(key, value, fields));
+        return Of(path, info, keyBytes);
     }
+
+    /// <summary>Runs <see cref="Backup.Verify"/>, and finds the needs in the same pass.</summary>
+    public static (BackupInfo Info, BackupNeeds Needs) Verify(string path)
+    {
+        var keyBytes = 0L;
+        var info = Backup.Verify(path, (key, value, fields, _) => keyBytes += KeyTable.BytesOf(key, value, fields));
+        return (info, Of(path, info, keyBytes));
+    }
+
+    private static BackupNeeds Of(string path, BackupInfo info, long keyBytes) =>
+        new(keyBytes + info.Totals.Leases * LeaseTable.BytesOfLease, 3 * new FileInfo(path).Length + Journal);
 }

@@ -264,11 +264,12 @@ internal static class CheckpointReader
 
     /// <summary>Computes the totals of all records. The revisions and the lease clock are left at 0.</summary>
     /// <exception cref="FormatException">A record is damaged, or the key history lacks changes.</exception>
-    internal static StateTotals Sum(SqliteConnection connection)
+    internal static StateTotals Sum(SqliteConnection connection, CheckpointRows.KeyAction? eachKey = null)
     {
         var (keys, digest, sessions, bytes, leases) = (0L, 0UL, 0L, 0L, 0L);
-        CheckpointRows.ForEachKey(connection, (_, _, _, ofKey) =>
+        CheckpointRows.ForEachKey(connection, (key, value, fields, ofKey) =>
         {
+            eachKey?.Invoke(key, value, fields, ofKey);
             keys++;
             digest += ofKey;
         });

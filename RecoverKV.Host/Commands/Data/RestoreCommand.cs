@@ -84,8 +84,9 @@ internal sealed class RestoreCommand
 
     private void FromFile(Plan plan, string path)
     {
-        var restored = Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump);
-        Report(plan, path, restored, null);
+        var (info, needs) = BackupNeeds.Verify(path);
+        var restored = Backup.Restore(path, info, plan.Target, plan.Nodes, plan.Bump, hurries: true);
+        Report(plan, needs, restored, null);
         if (plan.Bump > 0) Warnings.Print(_terminal, [RevisionBump.Warning(plan.Bump)]);
         if (RecordedSpaces.AreIn(path, restored.Backup))
             _terminal.Error.WriteLine(
@@ -103,16 +104,15 @@ internal sealed class RestoreCommand
         progress.Show("writing the data directories", 0);
         BackupCommands.Run(() => replay.UseBackup(plan.Target, withHistory: bump.Keeps, file =>
         {
-            var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
+            var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump, hurries: true);
             progress.Clear();
-            Report(plan, file, restored, replay.Point);
+            Report(plan, BackupNeeds.Of(file, restored.Backup), restored, replay.Point);
         }, cancellation));
         return ExitCode.Done;
     }
 
-    private void Report(Plan plan, string file, (BackupInfo Backup, Guid Cluster) restored, Point? point)
+    private void Report(Plan plan, BackupNeeds needs, (BackupInfo Backup, Guid Cluster) restored, Point? point)
     {
-        var needs = BackupNeeds.Of(file, restored.Backup);
         _terminal.Error.WriteLine(
             $"{Failures.Prefix}note: the data takes {MiB(needs.Memory)} of quota.memory. Each node needs more than "
             + $"{MiB(needs.MemoryLimit)} of memory, and about {MiB(needs.Disk)} of disk space");

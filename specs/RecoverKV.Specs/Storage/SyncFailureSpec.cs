@@ -106,11 +106,14 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     [LinuxFact]
     public void A_backup_or_a_state_transfer() => FailsWithEachSync(directory => WriteBackup(directory));
 
-    [LinuxFact]
-    public void A_restore()
+    [LinuxTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restore(bool hurries)
     {
         var backup = WriteBackup(Folder.Path);
-        FailsWithEachSync(directory => Backup.Restore(backup, directory, ["n1"]));
+        FailsWithEachSync(
+            directory => Backup.Restore(backup, Backup.Verify(backup), directory, ["n1"], 0, hurries: hurries));
     }
 
     [LinuxFact]
