@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Threading.Tasks.Sources;
 using RecoverKV.Client.Network;
 using RecoverKV.Client.Threading;
 
@@ -12,6 +14,7 @@ namespace RecoverKV.Client.Connection;
 internal sealed class PolledStream : SequentialStream
 {
     private readonly EventLoop _loop;
+    private readonly Readiness _readable;
     private volatile bool _isClosed;
 
     // False if the last read emptied the socket's buffer, so that the next one would fail without a wait.
@@ -22,6 +25,7 @@ internal sealed class PolledStream : SequentialStream
     internal PolledStream(Socket socket, EventLoop loop)
     {
         (Socket, _loop) = (socket, loop);
+        _readable = new Readiness(this, SelectMode.SelectRead);
         socket.Blocking = false;
     }
 
@@ -44,7 +48,7 @@ internal sealed class PolledStream : SequentialStream
 
         if (error is SocketError.WouldBlock or SocketError.InProgress)
         {
-            await WaitAsync(SelectMode.SelectWrite, cancellation).ConfigureAwait(false);
+            await WaitUntilWritableAsync(cancellation).ConfigureAwait(false);
             error = (SocketError)(int)Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
         }
 
@@ -56,7 +60,7 @@ internal sealed class PolledStream : SequentialStream
     {
         while (true)
         {
-            await WaitAsync(SelectMode.SelectRead, CancellationToken.None).ConfigureAwait(false);
+            await _readable.WaitAsync(CancellationToken.None).ConfigureAwait(false);
             try
             {
                 return Socket.Accept();
@@ -68,11 +72,13 @@ internal sealed class PolledStream : SequentialStream
         }
     }
 
+    // Nearly every read waits, so its state machine is reused.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         while (true)
         {
-            if (!_mayHaveData) await WaitAsync(SelectMode.SelectRead, cancellationToken).ConfigureAwait(false);
+            if (!_mayHaveData) await _readable.WaitAsync(cancellationToken).ConfigureAwait(false);
             _mayHaveData = true;
             // SslStream waits for data with an empty buffer.
             if (buffer.IsEmpty) return 0;
@@ -91,7 +97,7 @@ internal sealed class PolledStream : SequentialStream
             var count = Socket.Send(buffer.Span, SocketFlags.None, out var error);
             if (error is not (SocketError.Success or SocketError.WouldBlock)) throw Broken(error);
             buffer = buffer[count..];
-            if (!buffer.IsEmpty) await WaitAsync(SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+            if (!buffer.IsEmpty) await WaitUntilWritableAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -119,22 +125,8 @@ internal sealed class PolledStream : SequentialStream
         base.Dispose(disposing);
     }
 
-    private async Task WaitAsync(SelectMode mode, CancellationToken cancellation)
-    {
-        var ready = new TaskCompletionSource();
-        using (cancellation.UnsafeRegister(static stream => ((Stream)stream!).Dispose(), this))
-        {
-            ClientCall.Defer(() => OnLoop(() =>
-            {
-                if (_isClosed) ready.SetResult();
-                else _loop.WhenReady(Socket, mode, ready.SetResult);
-            }));
-            await ready.Task.ConfigureAwait(false);
-        }
-
-        cancellation.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(_isClosed, this);
-    }
+    private ValueTask WaitUntilWritableAsync(CancellationToken cancellation) =>
+        new Readiness(this, SelectMode.SelectWrite).WaitAsync(cancellation);
 
     private void OnLoop(Action work)
     {
@@ -146,5 +138,49 @@ internal sealed class PolledStream : SequentialStream
     {
         var cause = new SocketException((int)error);
         return new IOException(cause.Message, cause);
+    }
+
+    /// <summary>Waits until the socket is ready, without allocating. It serves one wait at a time.</summary>
+    private sealed class Readiness : IValueTaskSource
+    {
+        private readonly PolledStream _stream;
+        private readonly Action _begin;
+        private ManualResetValueTaskSourceCore<bool> _source;
+        private CancellationToken _cancellation;
+        private CancellationTokenRegistration _registration;
+
+        public Readiness(PolledStream stream, SelectMode mode)
+        {
+            Action complete = () => _source.SetResult(true);
+            var register = () =>
+            {
+                if (stream._isClosed) complete();
+                else stream._loop.WhenReady(stream.Socket, mode, complete);
+            };
+            (_stream, _begin) = (stream, () => stream.OnLoop(register));
+        }
+
+        public ValueTask WaitAsync(CancellationToken cancellation)
+        {
+            ClientCall.Defer(_begin);
+            _cancellation = cancellation;
+            _registration = cancellation.UnsafeRegister(static stream => ((Stream)stream!).Dispose(), _stream);
+            return new ValueTask(this, _source.Version);
+        }
+
+        public ValueTaskSourceStatus GetStatus(short token) => _source.GetStatus(token);
+
+        public void OnCompleted(
+            Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+            _source.OnCompleted(continuation, state, token, flags);
+
+        public void GetResult(short token)
+        {
+            _source.GetResult(token);
+            _source.Reset();
+            _registration.Dispose();
+            _cancellation.ThrowIfCancellationRequested();
+            ObjectDisposedException.ThrowIf(_stream._isClosed, _stream);
+        }
     }
 }
