@@ -41,6 +41,16 @@ public static class PeerCodec
     {
         var writer = WireTypes.Writer();
         WireTypes.Write(writer, HeaderField, envelope.Header);
+        if (envelope.Message is Append append)
+        {
+            // A writer of the exact size hands over its buffer, so the values are copied once.
+            var header = writer.Written;
+            writer = new WireWriter(header.Length + WritePathCodec.SizeOf(append));
+            writer.Raw(header);
+            WritePathCodec.Write(writer, append);
+            return writer.ToArray();
+        }
+
         if (WritePathCodec.Handles(Manifest(envelope.Message)))
         {
             WritePathCodec.Write(writer, envelope.Message);

@@ -19,14 +19,22 @@ internal static class WireTypes
     public static WireWriter Writer()
     {
         var reference = _writer ??= new WeakReference<WireWriter>(null!);
-        if (!reference.TryGetTarget(out var writer)) reference.SetTarget(writer = new WireWriter(4096));
+        if (!reference.TryGetTarget(out var writer)) reference.SetTarget(writer = new WireWriter());
         writer.Clear();
         return writer;
     }
 
+    /// <summary>The exact size of a batch, without the tag and the length of its field.</summary>
+    public static int SizeOf(Batch batch)
+    {
+        var size = WireWriter.SizeOfInt(batch.Epoch.Value) + WireWriter.SizeOfInt(batch.First.Value);
+        for (var i = 0; i < batch.Requests.Count; i++) size += WireWriter.SizeOfMessage(batch.EntryAt(i).Length);
+        return size;
+    }
+
     public static void Write(WireWriter writer, int field, Batch batch)
     {
-        var mark = writer.Begin(field);
+        writer.BeginSized(field, SizeOf(batch));
         writer.Int(1, batch.Epoch.Value);
         writer.Int(2, batch.First.Value);
         for (var i = 0; i < batch.Requests.Count; i++)
@@ -34,14 +42,13 @@ internal static class WireTypes
             var entry = batch.EntryAt(i);
             entry.CopyTo(writer.Reserve(3, entry.Length));
         }
-
-        writer.End(mark);
     }
 
     public static Batch ReadBatch(ReadOnlyMemory<byte> encoded)
     {
         long epoch = 0, first = 0;
-        var requests = new List<WriteRequest>();
+        WriteRequest[] requests = [];
+        var count = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -50,7 +57,9 @@ internal static class WireTypes
                 case 1: epoch = reader.Int(); break;
                 case 2: first = reader.Int(); break;
                 case 3:
-                    ClientLimits.Add(requests, WriteRequestCodec.DecodeEntry(reader.Bytes()), Batch.MostRequests);
+                    var request = WriteRequestCodec.DecodeEntry(reader.Bytes());
+                    if (count == 0) requests = new WriteRequest[reader.Items(field, Batch.MostRequests)];
+                    requests[count++] = request;
                     break;
                 default: reader.Skip(); break;
             }
@@ -85,10 +94,10 @@ internal static class WireTypes
         {
             switch (field)
             {
-                case 1: from = reader.String(); break;
+                case 1: from = reader.Name(); break;
                 case 2: incarnation = reader.Id(); break;
                 case 3: version = reader.Int32(); break;
-                case 4: to = reader.String(); break;
+                case 4: to = reader.Name(); break;
                 case 5: cluster = reader.Id(); break;
                 case 6: settings = reader.Int(); break;
                 default: reader.Skip(); break;

@@ -29,10 +29,13 @@ internal static class WritePathCodec
             case Commit m:
                 writer.Int(Peer.Commit.CommittedFieldNumber, m.Committed.Value);
                 break;
+            case Forward { Request: ForwardedWrites writes }:
+                var mark = writer.Begin(Peer.Forward.WritesFieldNumber);
+                ForwardingCodec.Write(writer, writes);
+                writer.End(mark);
+                break;
             case Forward m:
-                writer.AlwaysBytes(
-                    m.Request is ForwardedWrites ? Peer.Forward.WritesFieldNumber : Peer.Forward.QuestionFieldNumber,
-                    ClientCodec.Encode(m.Request).Written);
+                writer.AlwaysBytes(Peer.Forward.QuestionFieldNumber, ClientCodec.Encode(m.Request).Written);
                 break;
             case ForwardReply m:
                 writer.AlwaysBytes(Peer.ForwardReply.ReplyFieldNumber, ForwardingCodec.Encode(m.Reply).Written);
@@ -44,6 +47,11 @@ internal static class WritePathCodec
         }
     }
 
+    /// <summary>The exact size of an append's body.</summary>
+    public static int SizeOf(Append append) =>
+        WireWriter.SizeOfInt(append.Epoch.Value) + WireWriter.SizeOfInt(append.Committed.Value)
+        + WireWriter.SizeOfMessage(WireTypes.SizeOf(append.Batch));
+
     public static bool Handles(string manifest) => manifest is "A" or "a" or "C" or "W" or "w" or "f";
 
     public static PeerMessage Read(string manifest, ReadOnlyMemory<byte> body)
@@ -52,8 +60,10 @@ internal static class WritePathCodec
         var epoch = new Epoch(m.Int(EpochField));
         return manifest switch
         {
-            "A" => m.Messages(Peer.Append.BatchFieldNumber, WireTypes.ReadBatch, limit: 1) is [var batch]
-                ? new Append(epoch, batch, new Uid(m.Int(Peer.Append.CommittedFieldNumber)))
+            "A" => m.Count(Peer.Append.BatchFieldNumber) == 1
+                ? new Append(
+                    epoch, WireTypes.ReadBatch(m.Bytes(Peer.Append.BatchFieldNumber)),
+                    new Uid(m.Int(Peer.Append.CommittedFieldNumber)))
                 : throw new FormatException("An append must contain exactly one batch."),
             "a" => new Appended(
                 epoch, new Uid(m.Int(Peer.Appended.ContiguousFieldNumber)),

@@ -31,6 +31,8 @@ internal readonly ref struct WireMessage
 
     internal bool Has(int field) => _fields[field].Count > 0;
 
+    internal int Count(int field) => _fields[field].Count;
+
     internal long Int(int field) => Last(field, static (ref reader) => reader.Int());
 
     internal int Int32(int field) => Last(field, static (ref reader) => reader.Int32());

@@ -10,23 +10,40 @@ internal static class ForwardingCodec
     {
         var body = ClientCodec.Encode(forwarded.Message);
         var writer = new WireWriter(body.Length + Overhead);
-        Write(writer, forwarded, body);
+        WriteHead(writer, forwarded);
+        writer.Bytes(3, body.Written);
         return writer;
     }
 
     internal static WireWriter Encode(ForwardedWrites writes)
     {
-        var bodies = writes.Batches.Select(batch => ClientCodec.Encode(batch.Message)).ToList();
-        var writer = new WireWriter(bodies.Sum(body => body.Length + Overhead));
-        for (var i = 0; i < bodies.Count; i++)
+        var writer = new WireWriter(
+            writes.Batches.Sum(batch => Overhead + (batch.Message is WriteBatch body ? WritesCodec.SizeOf(body) : 0)));
+        Write(writer, writes);
+        return writer;
+    }
+
+    internal static void Write(WireWriter writer, ForwardedWrites writes)
+    {
+        foreach (var forwarded in writes.Batches.Items())
         {
             var mark = writer.Begin(1);
-            Write(writer, writes.Batches[i], bodies[i]);
+            WriteHead(writer, forwarded);
+            if (forwarded.Message is WriteBatch { Requests.Count: > 0 } batch)
+            {
+                var body = writer.Begin(3);
+                WritesCodec.Write(writer, batch);
+                writer.End(body);
+            }
+            else
+            {
+                writer.Bytes(3, ClientCodec.Encode(forwarded.Message).Written);
+            }
+
             writer.End(mark);
         }
 
-        if (writes.AppliedBy is { } node) writer.String(2, node);
-        return writer;
+        writer.String(2, writes.AppliedBy);
     }
 
     internal static Forwarded Decode(ReadOnlyMemory<byte> encoded)
@@ -38,7 +55,7 @@ internal static class ForwardingCodec
             switch (field)
             {
                 case 1: principal = PrincipalCodec.Decode(reader.Bytes()); break;
-                case 2: manifest = reader.String(); break;
+                case 2: manifest = reader.Name(); break;
                 case 3: body = reader.Bytes(); break;
                 default: reader.Skip(); break;
             }
@@ -51,13 +68,13 @@ internal static class ForwardingCodec
 
     internal static ForwardedWrites DecodeWrites(ReadOnlyMemory<byte> encoded)
     {
-        var batches = new List<Forwarded>();
+        var batches = new List<Forwarded>(1);
         string? appliedBy = null;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
             if (field == 1) ClientLimits.Add(batches, Decode(reader.Bytes()), ClientLimits.BatchItems);
-            else if (field == 2) appliedBy = reader.String();
+            else if (field == 2) appliedBy = reader.Name();
             else reader.Skip();
         }
 
@@ -66,10 +83,9 @@ internal static class ForwardingCodec
             : throw new FormatException("Only writes can be forwarded together.");
     }
 
-    private static void Write(WireWriter writer, Forwarded forwarded, WireWriter body)
+    private static void WriteHead(WireWriter writer, Forwarded forwarded)
     {
         writer.AlwaysBytes(1, PrincipalCodec.Encode(forwarded.Principal));
         writer.String(2, ClientCodec.ManifestOf(forwarded.Message));
-        writer.Bytes(3, body.Written);
     }
 }

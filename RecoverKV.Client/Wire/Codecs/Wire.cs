@@ -69,9 +69,7 @@ public sealed class WireWriter
     /// <summary>A bytes field of this length, which the caller fills before the next write.</summary>
     internal Span<byte> Reserve(int field, int length)
     {
-        Varint((ulong)(uint)(field << 3 | 2));
-        Varint((ulong)length);
-        Ensure(length);
+        BeginSized(field, length);
         _length += length;
         return _buffer.AsSpan(_length - length, length);
     }
@@ -83,7 +81,8 @@ public sealed class WireWriter
     }
 
     /// <summary>A string field that is written even when empty: it stands in a list.</summary>
-    public void AlwaysString(int field, string value) => AlwaysBytes(field, Encoding.UTF8.GetBytes(value));
+    public void AlwaysString(int field, string value) =>
+        Encoding.UTF8.GetBytes(value, Reserve(field, Encoding.UTF8.GetByteCount(value)));
 
     /// <summary>An id, as a bytes field of 16 in big-endian order; left out when empty.</summary>
     public void Id(int field, Guid id)
@@ -106,6 +105,15 @@ public sealed class WireWriter
         Varint((ulong)(uint)(field << 3 | 2));
         Ensure(1);
         return ++_length;
+    }
+
+    /// <summary>Begins a message field whose content will have exactly this length. It needs no <see cref="End"/>,
+    /// which would move the content.</summary>
+    internal void BeginSized(int field, int length)
+    {
+        Varint((ulong)(uint)(field << 3 | 2));
+        Varint((ulong)length);
+        Ensure(length);
     }
 
     /// <summary>Ends the message field that <see cref="Begin"/> opened.</summary>
@@ -141,6 +149,15 @@ public sealed class WireWriter
         _length += 4;
     }
 
+    /// <summary>The bytes that <see cref="Int"/> writes for a field below 16.</summary>
+    internal static int SizeOfInt(long value) => value == 0 ? 0 : 1 + VarintSize((ulong)value);
+
+    /// <summary>The bytes that <see cref="Bytes"/> writes for a field below 16.</summary>
+    internal static int SizeOfBytes(int length) => length == 0 ? 0 : SizeOfMessage(length);
+
+    /// <summary>The bytes that <see cref="AlwaysBytes"/> writes for a field below 16.</summary>
+    internal static int SizeOfMessage(int length) => 1 + VarintSize((ulong)length) + length;
+
     private static int VarintSize(ulong value) => (BitOperations.Log2(value | 1) + 7) / 7;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -152,7 +169,7 @@ public sealed class WireWriter
 
     private void LongVarint(ulong value)
     {
-        Ensure(10);
+        Ensure(VarintSize(value));
         var (buffer, at) = (_buffer, _length);
         for (; value >= 0x80; value >>= 7) buffer[at++] = (byte)(value | 0x80);
         buffer[at] = (byte)value;
@@ -174,6 +191,9 @@ public sealed class WireWriter
 public ref struct WireReader
 {
     private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
+
+    // Recent results of Name, by their hash. Threads may overwrite each other's, which costs only an allocation.
+    private static readonly string?[] Names = new string?[256];
     private readonly ReadOnlyMemory<byte> _memory;
     private readonly ReadOnlySpan<byte> _span;
     private int _position;
@@ -234,16 +254,16 @@ public ref struct WireReader
     }
 
     /// <summary>The value of a string field, which must be valid UTF-8.</summary>
-    public string String()
+    public string String() => Text(Bytes().Span);
+
+    /// <summary>Like <see cref="String"/>, for a short text that most messages repeat, such as a node's name.</summary>
+    internal string Name()
     {
-        try
-        {
-            return StrictUtf8.GetString(Bytes().Span);
-        }
-        catch (DecoderFallbackException)
-        {
-            throw Malformed("UTF-8");
-        }
+        var bytes = Bytes().Span;
+        if (bytes.Length > 64) return Text(bytes);
+        byte hash = 0;
+        foreach (var next in bytes) hash = (byte)(31 * hash + next);
+        return Names[hash] is { } known && Ascii.Equals(bytes, known) ? known : Names[hash] = Text(bytes);
     }
 
     /// <summary>The value of an id field.</summary>
@@ -293,6 +313,18 @@ public ref struct WireReader
     }
 
     private static FormatException Malformed(string what) => new($"The message is malformed: bad {what}.");
+
+    private static string Text(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return StrictUtf8.GetString(bytes);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw Malformed("UTF-8");
+        }
+    }
 
     private void Advance(int count)
     {

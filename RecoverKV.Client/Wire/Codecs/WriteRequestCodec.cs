@@ -23,12 +23,14 @@ public static class WriteRequestCodec
         var written = command is null
             ? all
             : [new WriteOperation(CommandCodec.KindOf(command), default, CommandCodec.Encode(command))];
-        var size = 32;
+        // With the exact size, the writer's buffer is the result, and the values are copied once.
+        var size = WireWriter.SizeOfInt(session) + WireWriter.SizeOfInt(number) + WireWriter.SizeOfInt(lowWater)
+            + (returnPrevious ? 2 : 0);
         var needsNewBuild = false;
         for (var i = 0; i < written.Length; i++)
         {
             var operation = written[i];
-            size += operation.Key.Length + operation.Value.Length + 32;
+            size += WireWriter.SizeOfMessage(SizeOf(operation));
             needsNewBuild |= operation.Kind > OperationKind.Check;
         }
 
@@ -155,6 +157,11 @@ public static class WriteRequestCodec
             Encoded = time == 0 ? encoded : encoded[..^TimeBytes],
         };
     }
+
+    private static int SizeOf(in WriteOperation operation) =>
+        WireWriter.SizeOfInt((long)operation.Kind) + WireWriter.SizeOfBytes(operation.Key.Length)
+        + WireWriter.SizeOfBytes(operation.Value.Length)
+        + (operation.ExpectedUid is { } expected ? Math.Max(2, WireWriter.SizeOfInt(expected)) : 0);
 
     private static WriteOperation DecodeOperation(ReadOnlyMemory<byte> encoded)
     {

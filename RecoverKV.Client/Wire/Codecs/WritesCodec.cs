@@ -5,12 +5,23 @@ internal static class WritesCodec
 {
     internal static WireWriter Encode(WriteBatch batch)
     {
+        var writer = new WireWriter(SizeOf(batch));
+        Write(writer, batch);
+        return writer;
+    }
+
+    /// <summary>At least the size of the encoded batch.</summary>
+    internal static int SizeOf(WriteBatch batch)
+    {
         var size = 48;
         foreach (var request in batch.Requests.Items()) size += request.Encoded.Length + 8;
-        var writer = new WireWriter(size);
+        return size;
+    }
+
+    internal static void Write(WireWriter writer, WriteBatch batch)
+    {
         foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(1, request.Encoded.Span);
         writer.Id(2, batch.Cluster);
-        return writer;
     }
 
     internal static WriteBatch DecodeBatch(ReadOnlyMemory<byte> encoded)
