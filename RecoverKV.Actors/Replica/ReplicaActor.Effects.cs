@@ -18,6 +18,10 @@ internal sealed partial class ReplicaActor
     private (Epoch Epoch, long Round) _heartbeat;
     private Epoch _servedIn;
 
+    // Cached, because CarryOut runs for every message.
+    private Action<Fact>? _factPersisted;
+    private Func<ClusterView>? _currentView;
+
     private void CarryOut()
     {
         if (_core.LastHeartbeat != _heartbeat)
@@ -130,13 +134,12 @@ internal sealed partial class ReplicaActor
         effects.Clear();
         _owner.Progress.Advance(_core, now);
         _ticks.Schedule(now);
-        if (_facts.Count > 0)
-        {
-            PersistAllAsync(_facts.ToArray(), FactPersisted);
-            _facts.Clear();
-        }
-
-        _callers.Flush(() => ViewFor(0), _gateway);
+        _factPersisted ??= FactPersisted;
+        // Both make the same write, but the first allocates much less.
+        if (_facts is [var fact]) PersistAsync(fact, _factPersisted);
+        else if (_facts.Count > 0) PersistAllAsync(_facts.ToArray(), _factPersisted);
+        _facts.Clear();
+        _callers.Flush(_currentView ??= () => ViewFor(0), _gateway);
         if (_servedIn != _core.View.Epoch) AnnounceIfServing();
     }
 

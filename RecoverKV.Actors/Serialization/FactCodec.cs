@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Schema;
@@ -29,7 +30,10 @@ public static class FactCodec
     };
 
     /// <summary>Encodes an event, including its checksum.</summary>
-    public static byte[] Encode(Fact fact)
+    public static byte[] Encode(Fact fact) => EncodeTemporarily(fact).ToArray();
+
+    /// <summary>Like <see cref="Encode"/>, but the bytes are valid only until this thread encodes again.</summary>
+    internal static ReadOnlySpan<byte> EncodeTemporarily(Fact fact)
     {
         var writer = WireTypes.Writer();
         writer.Fixed32(1, 0);
@@ -43,8 +47,8 @@ public static class FactCodec
             writer.Raw(ToProto(fact).ToByteArray());
         }
 
-        var bytes = writer.Written.ToArray();
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(1), Checksum(bytes));
+        var bytes = MemoryMarshal.AsMemory(writer.Memory).Span;
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[1..], Checksum(bytes));
         return bytes;
     }
 
@@ -100,7 +104,7 @@ public static class FactCodec
 
     private static UidRange FromProto(Disk.UidRange m) => new(new Uid(m.First), new Uid(m.Last));
 
-    private static uint Checksum(byte[] bytes) => Crc32.HashToUInt32(bytes.AsSpan(ChecksumField));
+    private static uint Checksum(ReadOnlySpan<byte> bytes) => Crc32.HashToUInt32(bytes[ChecksumField..]);
 
     private static FormatException Missing(string what) => new($"A journal event is missing its {what}.");
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -8,6 +9,13 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="failure">The failure; null on success.</param>
 internal sealed class JournalResponse(WriteMessages request, Exception? failure) : IThreadPoolWorkItem
 {
+    /// <summary>The parts of a write, without the enumerator that Akka's interface would allocate.</summary>
+    public static ReadOnlySpan<IPersistentEnvelope> EnvelopesOf(WriteMessages request) =>
+        (request.Messages as IReadOnlyList<IPersistentEnvelope> ?? [.. request.Messages]).Items();
+
+    public static IReadOnlyList<IPersistentRepresentation> EventsOf(AtomicWrite write) =>
+        (IReadOnlyList<IPersistentRepresentation>)write.Payload;
+
     /// <inheritdoc/>
     public void Execute()
     {
@@ -17,7 +25,7 @@ internal sealed class JournalResponse(WriteMessages request, Exception? failure)
                 ? WriteMessagesSuccessful.Instance
                 : new WriteMessagesFailed(failure, request.Messages.Count()),
             ActorRefs.NoSender);
-        foreach (var envelope in request.Messages)
+        foreach (var envelope in EnvelopesOf(request))
         {
             if (envelope is not AtomicWrite write)
             {
@@ -25,8 +33,10 @@ internal sealed class JournalResponse(WriteMessages request, Exception? failure)
                 continue;
             }
 
-            foreach (var written in (IEnumerable<IPersistentRepresentation>)write.Payload)
+            var events = EventsOf(write);
+            for (var i = 0; i < events.Count; i++)
             {
+                var written = events[i];
                 replica.Tell(
                     failure is null
                         ? new WriteMessageSuccess(written, instance)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Common;
@@ -5,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage.Journal;
+using SQLitePCL;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -16,11 +18,16 @@ internal sealed class JournalTable : IDisposable
 
     private const int LargeAppend = 256 * 1024;
 
+    private const string InsertText = """
+        INSERT INTO journal
+          (deleted, persistence_id, sequence_number, created, tags, message, identifier, manifest, writer_uuid)
+        VALUES (0, ?, ?, ?, '', ?, ?, ?, ?)
+        """;
+
     private readonly SqliteConnection _connection;
     private readonly WriteAheadLog? _log;
     private readonly JournalCount? _count;
-    private readonly SqliteCommand _insert;
-    private readonly SqliteParameter _persistenceId, _number, _created, _message, _manifest, _writer;
+    private sqlite3_stmt? _insert;
     private bool _hasCommitted;
 
     /// <summary>One event.</summary>
@@ -32,50 +39,21 @@ internal sealed class JournalTable : IDisposable
     /// <summary>
     /// Takes ownership of an open connection and, for a writer, of its write-ahead log and count file.
     /// </summary>
-    public JournalTable(SqliteConnection connection, WriteAheadLog? log = null, JournalCount? count = null)
-    {
+    public JournalTable(SqliteConnection connection, WriteAheadLog? log = null, JournalCount? count = null) =>
         (_connection, _log, _count) = (connection, log, count);
-        _insert = connection.CreateCommand();
-        _insert.CommandText = """
-            INSERT INTO journal
-              (deleted, persistence_id, sequence_number, created, tags, message, identifier, manifest, writer_uuid)
-            VALUES (0, $id, $number, $created, '', $message, $identifier, $manifest, $writer)
-            """;
-        _persistenceId = _insert.Parameters.Add("$id", SqliteType.Text);
-        _number = _insert.Parameters.Add("$number", SqliteType.Integer);
-        _created = _insert.Parameters.Add("$created", SqliteType.Integer);
-        _message = _insert.Parameters.Add("$message", SqliteType.Blob);
-        _insert.Parameters.Add("$identifier", SqliteType.Integer).Value = FactSerializer.Id;
-        _manifest = _insert.Parameters.Add("$manifest", SqliteType.Text);
-        _writer = _insert.Parameters.Add("$writer", SqliteType.Text);
-    }
 
     /// <summary>Whether commits use <see cref="WalDataSync"/>.</summary>
     public bool SyncsDataOnly { get; private set; }
 
     /// <summary>Atomically appends events whose payloads are facts, with the connection's durability.</summary>
     /// <returns>The encoded size of the facts in bytes.</returns>
-    public long Append(IReadOnlyCollection<IPersistentRepresentation> events)
+    public long Append(ReadOnlySpan<IPersistentRepresentation> events)
     {
         using var gathered = SyncsDataOnly ? WalDataSync.GatherWrites() : null;
         // A single statement needs no explicit transaction.
         long bytes = 0;
-        using var transaction = events.Count > 1 ? _connection.BeginTransaction() : null;
-        _insert.Transaction = transaction;
-        foreach (var appended in events)
-        {
-            var fact = (Fact)appended.Payload;
-            _persistenceId.Value = appended.PersistenceId;
-            _number.Value = appended.SequenceNr;
-            _created.Value = DateTime.UtcNow.Ticks;
-            var message = FactCodec.Encode(fact);
-            bytes += message.Length;
-            _message.Value = message;
-            _manifest.Value = FactCodec.Manifest(fact);
-            _writer.Value = appended.WriterGuid;
-            _insert.ExecuteNonQuery();
-        }
-
+        using var transaction = events.Length > 1 ? _connection.BeginTransaction() : null;
+        foreach (var appended in events) bytes += InsertWhenUnlocked(appended);
         transaction?.Commit();
         if (!_hasCommitted && bytes > 0)
         {
@@ -84,20 +62,67 @@ internal sealed class JournalTable : IDisposable
                 && WalDataSync.TryUse(_connection);
         }
 
-        if (events.LastOrDefault() is { } last) _count?.Write(last.PersistenceId, last.SequenceNr);
+        if (events is [.., var last]) _count?.Write(last.PersistenceId, last.SequenceNr);
         _log?.Logged(bytes);
         if (bytes > LargeAppend) ReleaseMemory();
         return bytes;
     }
 
-    // The parameter, the prepared statement and the page cache would each keep a copy, in every replica of the node.
+    // Waits for another connection's lock as a SqliteCommand does.
+    private int InsertWhenUnlocked(IPersistentRepresentation appended)
+    {
+        var begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return Insert(appended);
+            }
+            catch (SqliteException e) when (e.SqliteErrorCode == raw.SQLITE_BUSY
+                && Stopwatch.GetElapsedTime(begun) < AkkaConfig.BusyTimeout)
+            {
+                Thread.Sleep(150);
+            }
+        }
+    }
+
+    // Uses SQLite's own interface, because a SqliteCommand allocates a kilobyte and needs the event in an array.
+    private int Insert(IPersistentRepresentation appended)
+    {
+        if (_insert is null)
+        {
+            Check(raw.sqlite3_prepare_v2(_connection.Handle, InsertText, out var prepared));
+            _insert = prepared;
+        }
+
+        var fact = (Fact)appended.Payload;
+        var message = FactCodec.EncodeTemporarily(fact);
+        try
+        {
+            Check(raw.sqlite3_bind_text(_insert, 1, appended.PersistenceId));
+            Check(raw.sqlite3_bind_int64(_insert, 2, appended.SequenceNr));
+            Check(raw.sqlite3_bind_int64(_insert, 3, DateTime.UtcNow.Ticks));
+            Check(raw.sqlite3_bind_blob(_insert, 4, message));
+            Check(raw.sqlite3_bind_int64(_insert, 5, FactSerializer.Id));
+            Check(raw.sqlite3_bind_text(_insert, 6, FactCodec.Manifest(fact)));
+            Check(raw.sqlite3_bind_text(_insert, 7, appended.WriterGuid));
+            Check(raw.sqlite3_step(_insert));
+        }
+        finally
+        {
+            raw.sqlite3_reset(_insert);
+        }
+
+        return message.Length;
+    }
+
+    private void Check(int result) => SqliteException.ThrowExceptionForRC(result, _connection.Handle);
+
+    // The prepared statement and the page cache would each keep a copy, in every replica of the node.
     private void ReleaseMemory()
     {
-        var text = _insert.CommandText;
-        _message.Value = null;
-        // A new text discards the prepared statement.
-        _insert.CommandText = "";
-        _insert.CommandText = text;
+        _insert?.Dispose();
+        _insert = null;
         JournalFile.Execute(_connection, "PRAGMA shrink_memory");
     }
 
@@ -342,7 +367,7 @@ internal sealed class JournalTable : IDisposable
     {
         _log?.Dispose();
         _count?.Dispose();
-        _insert.Dispose();
+        _insert?.Dispose();
         _connection.Dispose();
     }
 }

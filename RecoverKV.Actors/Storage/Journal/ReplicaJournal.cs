@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -67,7 +68,11 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private readonly ActorRefWithCell _self = (ActorRefWithCell)Context.Self;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
+    private readonly List<IPersistentRepresentation> _events = [];
     private JournalTable? _table;
+    private Func<bool>? _hasMessages;
+    private Action<JournalTable>? _append;
+    private long _appendedBytes;
     private bool _pluginStarted;
     private bool _hadIoError;
 
@@ -179,10 +184,12 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
     private void Write(WriteMessages request)
     {
-        var (bytes, begun) = (0L, Stopwatch.GetTimestamp());
-        var events = Events(request);
-        var failure = Try(table => bytes = table.Append(events));
-        if (failure is null && events is [.., var last]) _last = last.SequenceNr;
+        var begun = Stopwatch.GetTimestamp();
+        CollectEvents(request);
+        _appendedBytes = 0;
+        var failure = Try(_append ??= table => _appendedBytes = table.Append(CollectionsMarshal.AsSpan(_events)));
+        if (failure is null && _events is [.., var last]) _last = last.SequenceNr;
+        _events.Clear();
         if (failure is null) _metrics.JournalSynced(begun);
         if (failure is not null && IsRetried(failure))
         {
@@ -210,10 +217,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         }
 
         // If the strand is idle, this thread runs the replica up to its next write, which saves a thread wake-up.
-        _strand.ExecuteHere(new JournalResponse(request, failure), () => _self.Underlying.HasMessages);
+        _strand.ExecuteHere(new JournalResponse(request, failure), _hasMessages ??= () => _self.Underlying.HasMessages);
         // The response has already been dispatched, so copying the log does not delay it.
         _table?.MoveLog();
-        if (_truncate is not null && (_outrun += bytes) >= JournalTable.TruncateStepBytes) TruncateSome();
+        if (_truncate is not null && (_outrun += _appendedBytes) >= JournalTable.TruncateStepBytes) TruncateSome();
     }
 
     private void ReplayTo(ReplayMessages request)
@@ -368,8 +375,15 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _table = null;
     }
 
-    private static IPersistentRepresentation[] Events(WriteMessages request) =>
-        [.. request.Messages.OfType<AtomicWrite>().SelectMany(w => (IEnumerable<IPersistentRepresentation>)w.Payload)];
+    private void CollectEvents(WriteMessages request)
+    {
+        foreach (var envelope in JournalResponse.EnvelopesOf(request))
+        {
+            if (envelope is not AtomicWrite write) continue;
+            var events = JournalResponse.EventsOf(write);
+            for (var i = 0; i < events.Count; i++) _events.Add(events[i]);
+        }
+    }
 
     private static long Replay(JournalTable table, ReplayMessages request, ref long sent)
     {
