@@ -77,7 +77,8 @@ internal sealed class StateMachine : IStateMachine
         while (Applied < limit && budget > 0)
         {
             var uid = Applied.Next;
-            if (uid > prefetched) prefetched = Prefetch(log, uid, limit);
+            // A lone request has no other whose cache misses could overlap its own.
+            if (uid > prefetched && uid < limit) prefetched = Prefetch(log, uid, limit);
             if (TryApply(log, uid, ref budget, answers)) log.Applied(uid);
         }
 

@@ -173,7 +173,7 @@ public sealed class EntryLog
         {
             _unpersisted.Dequeue();
             // What was dropped meanwhile is no longer in the index under this fact.
-            foreach (var range in _index.Of(next.Fact, next.Range)) _durable.Add(range);
+            _index.CopyTo(_durable, next.Fact, next.Range);
         }
     }
 

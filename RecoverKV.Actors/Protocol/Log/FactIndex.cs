@@ -56,14 +56,14 @@ internal sealed class FactIndex(long pieceBytes = FactIndex.PieceBytes)
     public void Add(UidRange range, long fact, long bytes) =>
         _recent.Insert(PieceEndingAtOrAfter(_recent, _begin, range.First), new FactPiece(range, fact, fact, 1, bytes));
 
-    /// <summary>The parts of the range that are there by this fact.</summary>
-    public IEnumerable<UidRange> Of(long fact, UidRange range)
+    /// <summary>Adds to a set the parts of the range that are there by this fact.</summary>
+    public void CopyTo(UidSet set, long fact, UidRange range)
     {
         for (var at = PieceEndingAtOrAfter(_recent, _begin, range.First);
              at < _recent.Count && _recent[at].Range.First <= range.Last;
              at++)
         {
-            if (_recent[at].First == fact) yield return _recent[at].Range;
+            if (_recent[at].First == fact) set.Add(_recent[at].Range);
         }
     }
 

@@ -137,9 +137,12 @@ internal sealed class ReplicaLog
     public bool Append(Batch batch, Func<Uid, bool>? isWanted = null)
     {
         var before = _journal.Last;
-        foreach (var part in Entries.Lacking(batch, isWanted))
-            Entries.Append(part, _journal.Write(new EntriesAppended(part, Committed)));
+        // Nearly every batch follows all held entries, and needs no search for gaps.
+        if (isWanted is null && batch.First > Entries.Held.Highest && batch.Requests.Count > 0) Write(batch);
+        else foreach (var part in Entries.Lacking(batch, isWanted)) Write(part);
         return _journal.Last > before;
+
+        void Write(Batch part) => Entries.Append(part, _journal.Write(new EntriesAppended(part, Committed)));
     }
 
     /// <summary>R4: all uids up to this one are committed. Returns whether that is new.</summary>

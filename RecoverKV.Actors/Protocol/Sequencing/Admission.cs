@@ -29,7 +29,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     /// <param name="View">The active view; null between two views.</param>
     /// <param name="Status">The status of this node's replica.</param>
     /// <param name="Blocked">Why no write can be committed for now; null if writes can be.</param>
-    public sealed record Conditions(Epoch Epoch, LedView? View, ReplicaStatus Status, string? Blocked)
+    public readonly record struct Conditions(Epoch Epoch, LedView? View, ReplicaStatus Status, string? Blocked)
     {
         /// <summary>The other in-sync members that are out of space.</summary>
         public MemberShortage[] Shortages { get; } = View?.Followers.Shortages ?? [];

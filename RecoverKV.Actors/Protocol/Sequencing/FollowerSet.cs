@@ -86,9 +86,10 @@ internal sealed class FollowerSet
     public FollowerProgress? Latest(NodeId node) => _all.FindLast(follower => follower.Member.Node == node);
 
     /// <summary>The progress of a replica that has just been heard from.</summary>
-    public FollowerProgress FindOrAdd(MemberId member)
+    public FollowerProgress FindOrAdd(MemberId member) => Find(member) ?? Add(member);
+
+    private FollowerProgress Add(MemberId member)
     {
-        if (Find(member) is { } known) return known;
         // Of a node that lost its data repeatedly, only the latest incarnation may still become a member.
         _all.RemoveAll(follower => follower.Member.Node == member.Node && !_view.HasMember(follower.Member));
         _all.Add(NewFollower(member, isInSync: false));
