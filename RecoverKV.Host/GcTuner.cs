@@ -96,7 +96,9 @@ internal static class GcTuner
             var isQuiet = now - _allocated < Quiet;
             (_allocated, _quietTimes) = (now, isQuiet ? _quietTimes + 1 : 0);
             if (_quietTimes == QuietTimesToTrim) TrimNative();
-            var isDue = now - _collected.Allocated >= Worth || Stopwatch.GetElapsedTime(_collected.At) >= MaxInterval;
+            // A collection's cost grows with the heap, and the heartbeats of many key spaces never stop allocating.
+            var worth = Math.Max(Worth, GC.GetTotalMemory(forceFullCollection: false) / 2);
+            var isDue = now - _collected.Allocated >= worth || Stopwatch.GetElapsedTime(_collected.At) >= MaxInterval;
             if (!isQuiet || !isDue) return;
             _collected = (now, Stopwatch.GetTimestamp());
             Collect();

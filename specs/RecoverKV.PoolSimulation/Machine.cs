@@ -74,6 +74,9 @@ internal sealed class Machine(World world, NodeSettings settings) : ICatalogueFi
         return true;
     }
 
+    public bool TryAppend(CatalogueDelta change) =>
+        TryWrite(_catalogue! with { Catalogue = _catalogue.Catalogue.With(change) });
+
     public void Quarantine(Guid cluster)
     {
         _former.RemoveAll(copy => copy.Cluster == cluster);

@@ -110,8 +110,8 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         switch (call)
         {
             case NodeCall.Sync sync:
-                return node.Exchange.Respond(
-                    sync, Report(await node.Exchange.TakeAsync(sync)), machine.Directories, space => SizeOf(space));
+                var report = Report(await node.Exchange.TakeAsync(sync));
+                return node.Exchange.Respond(sync, report, () => machine.Directories, space => SizeOf(space));
             case NodeCall.Fetch fetch:
                 return new NodeResponse { Delta = node.Catalogue.Own.After(fetch.Since) };
             case NodeCall.Announce announce:

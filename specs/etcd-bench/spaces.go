@@ -18,7 +18,7 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 		return nil, nil
 	}
 	// The reservations must fit, although the spaces stay empty.
-	if err := c.createSpaces("memory-limit = 23GiB, log-level = INFO"); err != nil {
+	if _, err := c.createSpaces("memory-limit = 23GiB, log-level = INFO"); err != nil {
 		return nil, err
 	}
 	for _, step := range []struct {
@@ -47,20 +47,25 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 }
 
 // createSpaces restarts the nodes with these settings, and creates the spaces s0, s1 and so on.
-func (c *cluster) createSpaces(settings string) error {
+// It returns the seconds that each tenth of them took.
+func (c *cluster) createSpaces(settings string) (seconds [10]float64, err error) {
 	if err := c.restartAll(func(int) string { return settings }); err != nil {
-		return err
+		return seconds, err
 	}
-	var script strings.Builder
-	for i := 0; i < *spaceCount; i++ {
-		fmt.Fprintf(&script, "space create s%d --quota 16MiB\n", i)
+	for tenth := range seconds {
+		var script strings.Builder
+		for i := *spaceCount * tenth / 10; i < *spaceCount*(tenth+1)/10; i++ {
+			fmt.Fprintf(&script, "space create s%d --quota 16MiB\n", i)
+		}
+		shell := command(c.program, "shell", "--timeout", "60", "--contact", c.contacts())
+		shell.Stdin = strings.NewReader(script.String())
+		begun := time.Now()
+		if text, err := shell.CombinedOutput(); err != nil {
+			return seconds, fmt.Errorf("%w: %s", err, regexp.MustCompile("recoverkv: .*").Find(text))
+		}
+		seconds[tenth] = time.Since(begun).Seconds()
 	}
-	shell := command(c.program, "shell", "--timeout", "60", "--contact", c.contacts())
-	shell.Stdin = strings.NewReader(script.String())
-	if text, err := shell.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, regexp.MustCompile("recoverkv: .*").Find(text))
-	}
-	return nil
+	return seconds, nil
 }
 
 // denseSpaces measures the time until every space has taken a write, after a cold start and after the kill of a node.
@@ -69,14 +74,23 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	if c.kind != recoverKV {
 		return nil, nil
 	}
-	if err := c.createSpaces(fmt.Sprintf(`max-replicas = %d, etcd.space-domain = kv.test
-		memory-limit = 12GiB, overbook { memory = 100, disk = 100 }`, *spaceCount)); err != nil {
+	// The pool reserves 4 MiB for each replica, and does not overbook that.
+	tenths, err := c.createSpaces(fmt.Sprintf(`max-replicas = %d, etcd.space-domain = kv.test
+		memory-limit = 32GiB, overbook { memory = 100, disk = 100 }`, *spaceCount))
+	if err != nil {
 		return nil, err
 	}
 	var figures []figure
 	add := func(title string, value float64) {
 		figures = append(figures, lower(fmt.Sprint(*spaceCount, " spaces, ", title), value))
 	}
+	var total float64
+	for _, seconds := range tenths {
+		total += seconds
+	}
+	add("seconds to create them", total)
+	add("of that, the first tenth", tenths[0])
+	add("of that, the last tenth", tenths[9])
 	untilAllWrite := func(title string) error {
 		begun := time.Now()
 		_, err := measure(32, *spaceCount, c.putInSpace)
@@ -117,13 +131,13 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	}
 	sleep(5 * time.Second)
 	c.kill(members - 1)
-	err := untilAllWrite("kill -9 of a node")
+	err = untilAllWrite("kill -9 of a node")
 	add("watches that have ended", float64(atomic.LoadInt64(&clients.endedWatches)))
 	add("leases that were lost", float64(atomic.LoadInt64(&clients.lostLeases)))
 	return figures, err
 }
 
-// putInSpace repeats a put at the first node until it succeeds, for at most five minutes.
+// putInSpace repeats a put until it succeeds, for at most five minutes.
 func (c *cluster) putInSpace(ctx context.Context, space int) error {
 	return c.askSpace(ctx, space, "/v3/kv/put", `{"key": "aw==", "value": "dg=="}`, &struct{}{})
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// tenants are one client for each space, at the first node. Each holds a watch, and renews a lease as etcd's client does.
+// tenants are one client for each space, at the first or second node. Each holds a watch, and renews a lease as etcd's client does.
 type tenants struct {
 	cluster                  *cluster
 	ctx                      context.Context
@@ -20,10 +20,10 @@ type tenants struct {
 
 var spaceClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
 
-// callSpace repeats a call of the JSON gateway at the first node until it succeeds. The caller closes the body.
+// callSpace repeats a call of the JSON gateway at the first or second node until it succeeds. The caller closes the body.
 func (c *cluster) callSpace(ctx context.Context, space int, path, body string) (io.ReadCloser, error) {
 	for ; ctx.Err() == nil; sleep(50 * time.Millisecond) {
-		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, c.clientURL(0)+path, strings.NewReader(body))
+		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, c.clientURL(space%2)+path, strings.NewReader(body))
 		request.Host = fmt.Sprintf("s%d.kv.test", space)
 		if response, err := spaceClient.Do(request); err == nil {
 			if response.StatusCode == http.StatusOK {

@@ -13,7 +13,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <see cref="Reconciler"/> decides. No space depends on it to serve. Thread-safe.</summary>
 internal sealed class PoolController : IAsyncDisposable
 {
-    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(500), Idle = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(4);
 
@@ -45,23 +45,17 @@ internal sealed class PoolController : IAsyncDisposable
     /// <summary>Raised after a round that has found orphaned replicas.</summary>
     public event Action<PoolSurvey>? FoundOrphans;
 
-    /// <summary>Raised with each new <see cref="Latest"/>.</summary>
+    /// <summary>Raised after each survey of all spaces, and with null when this node is not the controller.</summary>
     public event Action<PoolSurvey?>? Surveyed;
 
     public CancellationToken Stopping { get; }
 
     /// <summary>The latest survey; null unless this node is the controller.</summary>
-    public PoolSurvey? Latest
-    {
-        get;
-        private set
-        {
-            field = value;
-            Surveyed?.Invoke(value);
-        }
-    }
+    public PoolSurvey? Latest { get; private set; }
 
     public Creations Creations { get; }
+
+    private TimeSpan Idle => _host.Catalogue.Current.SurveyInterval;
 
     private bool HasWork =>
         _host.Catalogue.Current.Version > 0 || !_announced.IsEmpty || Latest is { Stopped.Count: > 0 };
@@ -71,22 +65,25 @@ internal sealed class PoolController : IAsyncDisposable
     /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
     /// <param name="until">What the edit hopes to find. The survey is repeated for a few seconds until that holds,
     /// because a space between two views looks like one without a quorum.</param>
+    /// <param name="only">A new space. The nodes then report their capacity and that space, and the last round's
+    /// reports stand for the others, so that the cost does not grow with the pool.</param>
     /// <returns>The pool after the nodes have got them.</returns>
     /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has
     /// refused.</exception>
     public async Task<PoolSurvey> EditAsync(
-        Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false, Func<PoolSurvey, bool>? until = null)
+        Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false, Func<PoolSurvey, bool>? until = null,
+        Guid? only = null)
     {
         await _turn.WaitAsync(CancellationToken.None);
         try
         {
             var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
-            var survey = Latest = await surveyor.RunAsync(adopts, Stopping);
+            var survey = await SurveyAsync(surveyor);
             for (var start = _host.Time.GetTimestamp();
                 until?.Invoke(survey) == false && _host.Time.GetElapsedTime(start) < ElectionTime;)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), _host.Time, Stopping);
-                survey = Latest = await surveyor.RunAsync(adopts, Stopping);
+                survey = await SurveyAsync(surveyor);
             }
 
             await keys.RepairAsync(Stopping);
@@ -100,11 +97,18 @@ internal sealed class PoolController : IAsyncDisposable
             await keys.CommitAsync(changes, Stopping);
             foreach (var space in changes.OfType<SpaceRecord>()) Log(space);
             if (changes.Exists(record => record is SpaceRecord { Planned: not null })) _wakeup.Signal();
-            return Latest = await surveyor.RunAsync(adopts, Stopping);
+            return await SurveyAsync(surveyor);
         }
         finally
         {
             _turn.Release();
+        }
+
+        async Task<PoolSurvey> SurveyAsync(Surveyor surveyor)
+        {
+            var survey = Latest = await surveyor.RunAsync(adopts, only, Stopping);
+            if (only is null) Surveyed?.Invoke(survey);
+            return survey;
         }
     }
 
@@ -139,6 +143,7 @@ internal sealed class PoolController : IAsyncDisposable
         {
             if (status?.Sequencer is { } sequencer && sequencer != _host.Self) (_checked, _tenure) = (view, null);
             Latest = null;
+            Surveyed?.Invoke(null);
             _announced.Clear();
             return null;
         }

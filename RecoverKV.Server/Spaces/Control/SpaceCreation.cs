@@ -85,10 +85,11 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
     private async Task<PoolResult> ReserveAsync(PoolCommand.NewSpace command)
     {
         await CheckUpgradedAsync();
-        await controller.EditAsync(survey =>
-            from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
-            let evictions = DiskForecast.Of(survey, command, [space]).Warnings
-            select evictions is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. evictions] });
+        await controller.EditAsync(
+            survey => from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
+                      let risks = DiskForecast.Of(survey, command, [space]).Warnings
+                      select risks is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. risks] },
+            only: command is PoolCommand.Create ? command.SpaceId : null);
         return new PoolResult();
     }
 
@@ -126,7 +127,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             { Phase: SpacePhase.Open } => [],
             var current when response.Failure is null => [Open(survey, current), .. retire(survey, current)],
             var current => [current.Delete()],
-        });
+        }, only: space.Phase == SpacePhase.Founding ? space.Id : null);
         space = after.Catalogue.ById[space.Id];
         if (space.Phase != SpacePhase.Open) response.OrThrow();
         return ResultOf(after, space);

@@ -43,13 +43,15 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     public bool AwaitsProof { get; private set; }
 
     /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
+    /// <param name="only">If given, the nodes' last reports about all other spaces are kept.</param>
     /// <param name="stop">Ends the survey.</param>
-    public async Task<PoolSurvey> RunAsync(bool adopts, CancellationToken stop)
+    public async Task<PoolSurvey> RunAsync(bool adopts, Guid? only, CancellationToken stop)
     {
         while (true)
         {
             var catalogue = host.Catalogue.Current;
-            var nodes = await Task.WhenAll([.. Nodes(catalogue).Select(n => AskAsync(catalogue, n, adopts, stop))]);
+            var nodes = await Task.WhenAll(
+                [.. Nodes(catalogue).Select(node => AskAsync(catalogue, node, adopts, only, stop))]);
             stop.ThrowIfCancellationRequested();
             AwaitsProof = host.Catalogue.Current.Version == 0 && await TakeOverAsync(nodes) == false;
             // A node has had a later catalogue, which may name further nodes.
@@ -107,8 +109,23 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
         }
     }
 
+    // Completes a partial report from the last one.
+    private async Task<NodeResponse> SyncAsync(
+        Member node, NodeCall.Sync sync, NodeReport? last, CancellationToken stop)
+    {
+        if (last is not { IsForeign: false, Version: > 0 })
+            return await host.CallAsync(node, sync with { Only = null }, Timeout, stop);
+        var response = await host.CallAsync(node, sync, Timeout, stop);
+        if (response is not { IsPartial: true, Report: { } report }) return response;
+        ReplicaReport[] replicas = [.. Array.FindAll(last.Replicas, one => one.Space != sync.Only), .. report.Replicas];
+        return response with
+        {
+            Report = report with { Replicas = replicas, Orphans = last.Orphans, Unerased = last.Unerased },
+        };
+    }
+
     private async Task<SurveyedNode> AskAsync(
-        Catalogue catalogue, SurveyedNode node, bool adopts, CancellationToken stop)
+        Catalogue catalogue, SurveyedNode node, bool adopts, Guid? only, CancellationToken stop)
     {
         if (!_peers.TryGetValue(node.Name, out var peer)) peer = _peers[node.Name] = new Peer();
         // Gossip may be outdated, so a spare stays where it responds, or else is where it says.
@@ -117,10 +134,9 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
                 ? told
                 : node.Record.Address;
         node = node with { Record = node.Record with { Address = peer.Address } };
-        var call = peer.Call ??= host.CallAsync(
+        var call = peer.Call ??= SyncAsync(
             Member.Parse($"{node.Name}@{node.Record.Address}")!,
-            new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts),
-            Timeout, stop);
+            new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts, only), peer.Last.Report, stop);
         await ((Task)(peer.MissedAt is null ? call : call.WaitAsync(Brief, host.Time, stop)))
             .ConfigureAwait(IPoolNode.Quietly);
         if (call.IsCompleted) (peer.Last, peer.Call) = (await call, null);

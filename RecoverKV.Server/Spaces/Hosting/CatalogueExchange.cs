@@ -9,8 +9,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// has the pool's credentials, so a node changes over only by what it has found out itself. Thread-safe.</summary>
 internal sealed class CatalogueExchange(IPoolNode host)
 {
-    private static readonly TimeSpan FetchInterval = TimeSpan.FromSeconds(15), Silence = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FetchInterval = TimeSpan.FromSeconds(15), Timeout = TimeSpan.FromSeconds(2);
 
     private long _syncedAt, _fetchedAt;
 
@@ -44,14 +43,16 @@ internal sealed class CatalogueExchange(IPoolNode host)
     /// <summary>The response to a controller, after <see cref="TakeAsync"/>.</summary>
     /// <param name="sync">Its call.</param>
     /// <param name="report">The node's report, without the orphans.</param>
-    /// <param name="stored">The replicas on its disk.</param>
+    /// <param name="stored">Lists the replicas on its disk.</param>
     /// <param name="size">Measures the files of one.</param>
     public NodeResponse Respond(
-        NodeCall.Sync sync, NodeReport report, IEnumerable<SpaceRecord> stored, Func<SpaceRecord, long?> size)
+        NodeCall.Sync sync, NodeReport report, Func<IEnumerable<SpaceRecord>> stored, Func<SpaceRecord, long?> size)
     {
         var (own, follows) = (host.Catalogue.Current, !report.IsForeign);
         var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
-        var records = host.Catalogue.Identify(stored).ToList();
+        var isPartial = follows && sync.Only is not null;
+        if (isPartial) report = report with { Replicas = Array.FindAll(report.Replicas, r => r.Space == sync.Only) };
+        var records = host.Catalogue.Identify(isPartial ? [] : stored()).ToList();
         var unerased = records.FindAll(space => space is { Phase: SpacePhase.Deleted, Kept: null });
         if (unerased.Count > 0) report = report with { Unerased = [.. unerased.Select(space => space.Id)] };
         var orphans = records
@@ -62,6 +63,7 @@ internal sealed class CatalogueExchange(IPoolNode host)
             Delta = follows ? own.After(sync.Delta.Version) : null,
             Former = sync.Delta.Version == 0 ? former?.After(0) : null,
             Report = report with { Version = follows ? report.Version : 0, Orphans = [.. orphans] },
+            IsPartial = isPartial,
         };
     }
 
@@ -100,8 +102,8 @@ internal sealed class CatalogueExchange(IPoolNode host)
     /// itself.</summary>
     public async Task AnnounceAsync(CancellationToken stop)
     {
-        if (_syncedAt != 0 && host.Time.GetElapsedTime(_syncedAt) < Silence) return;
         var (catalogue, node) = (host.Catalogue.Current, host.Root);
+        if (_syncedAt != 0 && host.Time.GetElapsedTime(_syncedAt) < catalogue.SurveyInterval + Timeout) return;
         if (!host.HasReplicas && (IsSynced && catalogue.Version == 0
             ? !host.Catalogue.HasFiles
             : catalogue.Version > 0))

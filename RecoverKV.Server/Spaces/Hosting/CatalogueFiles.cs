@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
@@ -15,6 +16,9 @@ internal interface ICatalogueFiles
     IEnumerable<LocalCatalogue.Copy> ReadFormer();
 
     bool TryWrite(LocalCatalogue.Copy copy);
+
+    /// <summary>Adds a change to the copy that was written last.</summary>
+    bool TryAppend(CatalogueDelta change);
 
     void Quarantine(Guid cluster);
 
@@ -45,6 +49,9 @@ internal sealed class CatalogueFiles(string root, Action<LoggedEvent> log) : ICa
 
     public bool TryWrite(LocalCatalogue.Copy copy) =>
         Try($"Cannot write {_path} (will retry)", () => CatalogueFile.Write(root, copy.Catalogue, copy.Cluster));
+
+    public bool TryAppend(CatalogueDelta change) =>
+        Try($"Cannot write {_path} (will retry)", () => CatalogueFile.Append(_path, change));
 
     public void Quarantine(Guid cluster) => Try(
         $"Cannot rename {_path}", () => DurableFiles.Move(_path, Path.Combine(root, $"{FormerPrefix}{cluster:N}")));

@@ -11,11 +11,18 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// Thread-safe.</summary>
 internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> log, ICatalogueFiles? files = null)
 {
+    /// <summary>With more records than this, a change is appended to the file.</summary>
+    public const int RewrittenRecords = 64;
+
     private readonly Lock _gate = new();
     private readonly ICatalogueFiles _files = files ?? new CatalogueFiles(RootOf(settings), log);
     private volatile Copy _copy = new(Catalogue.Empty, Guid.Empty);
     private volatile Catalogue[] _former = [];
     private long _saved;
+
+    // False until this process has written the file, and after a failure: it may end in a partial change.
+    private bool _mayAppend;
+    private volatile bool _hasAppended;
 
     /// <summary>Raised after each change.</summary>
     public event Action? Changed;
@@ -95,16 +102,25 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     public Task MergeAsync(CatalogueDelta? delta, Guid cluster) =>
         delta is null || delta.Version <= Volatile.Read(ref _saved) ? Task.CompletedTask : ChangeAsync(() =>
         {
-            if (Current.Version == 0 || _copy.Cluster == cluster) Store(Current.With(delta), cluster);
+            if (Current.Version == 0 || _copy.Cluster == cluster) Store(Current.With(delta), cluster, delta);
         });
+
+    /// <summary>Rewrites the file if changes were appended, which bounds it, and lets 0.6.0 read it.</summary>
+    public Task CompactAsync() => !_hasAppended ? Task.CompletedTask : _files.RunAsync(() =>
+    {
+        lock (_gate)
+        {
+            if (_hasAppended) Save(_copy, null);
+        }
+    });
 
     /// <summary>Quarantines the copy, and takes that of another default space, which may be empty. Replicas that both
     /// list keep running.</summary>
     public Task ReplaceAsync(Catalogue catalogue, Guid cluster) => ChangeAsync(() =>
     {
         if (Current.Version > 0) Quarantine(_copy);
-        _saved = 0;
-        Store(catalogue, cluster);
+        (_saved, _mayAppend, _hasAppended) = (0, false, false);
+        Store(catalogue, cluster, null);
     });
 
     private static string RootOf(NodeSettings node) => Path.Combine(node.Data, DirectoryContents.Spaces);
@@ -128,10 +144,17 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         _files.Quarantine(copy.Cluster);
     }
 
-    private void Store(Catalogue catalogue, Guid cluster)
+    private void Store(Catalogue catalogue, Guid cluster, CatalogueDelta? change)
     {
         var copy = new Copy(catalogue, cluster);
-        if (catalogue.Version > _saved && _files.TryWrite(copy)) _saved = catalogue.Version;
+        if (catalogue.Version > _saved) Save(copy, _mayAppend && Current.ById.Count > RewrittenRecords ? change : null);
         _copy = copy;
+    }
+
+    private void Save(Copy copy, CatalogueDelta? change)
+    {
+        _mayAppend = change is null ? _files.TryWrite(copy) : _files.TryAppend(change);
+        _hasAppended = change is not null || _hasAppended && !_mayAppend;
+        if (_mayAppend) _saved = copy.Catalogue.Version;
     }
 }

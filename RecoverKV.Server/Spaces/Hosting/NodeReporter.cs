@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -7,16 +8,20 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// <summary>Tells the controller about this node's replicas and capacity. Thread-safe.</summary>
 internal sealed class NodeReporter(SpaceHost host)
 {
-    private long _defaultBytes;
+    private long _defaultBytes, _replicaBytes;
 
     public async Task<NodeResponse> SyncAsync(NodeCall.Sync sync)
     {
         var follows = await host.Exchange.TakeAsync(sync);
         var (version, settings) = (host.Catalogue.Current.Version, host.Settings);
-        var replicas = await Task.WhenAll((follows ? host.Runners : []).Select(async runner =>
+        var runners = !follows ? []
+            : sync.Only is not { } id ? host.Runners
+            : host.RunnerOf(id) is { } only ? [only] : [];
+        var replicas = await Task.WhenAll(runners.Select(async runner =>
             runner.Replica is { } replica
                 ? await replica.ReportAsync()
                 : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
+        if (sync.Only is null) _replicaBytes = replicas.Sum(replica => replica.DiskBytes);
         var first = await host.DefaultSpace.ReportAsync();
         if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
         (bool IsOpen, int Port)[] ports =
@@ -33,12 +38,12 @@ internal sealed class NodeReporter(SpaceHost host)
         {
             Default = first,
             IsForeign = !follows,
-            MaxReplicas = settings.Pool.MaxReplicas,
-            DiskCapacity = host.Disk.Capacity(first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
+            MaxReplicas = Math.Min(settings.Pool.MaxReplicas, FileDescriptorBudget.OfProcess.Replicas),
+            DiskCapacity = host.Disk.Capacity(first.DiskBytes, _replicaBytes),
             Free = host.Disk.Headroom(host.Memory.SharedFree),
         };
         return await OwnThread.Run(
-            () => host.Exchange.Respond(sync, report, SpaceFiles.List(host.Catalogue.Root), SizeOf));
+            () => host.Exchange.Respond(sync, report, () => SpaceFiles.List(host.Catalogue.Root), SizeOf));
     }
 
     private long? SizeOf(SpaceRecord stopped)

@@ -33,6 +33,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     private MemoryWait? _wait;
     private bool _isWaitLogged;
 
+    public required string Name { get; init; }
+
     public Wakeup Wakeup { get; } = new();
 
     /// <summary>Null while it is not running.</summary>

@@ -20,6 +20,8 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), Interval = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan CompactionInterval = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<Guid, (ReplicaRunner Runner, Task Run)> _runners = [];
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
@@ -144,8 +146,9 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     }
 
     /// <summary>The running replica of a space; null if there is none.</summary>
-    public HostedSpace? Find(Guid space) =>
-        space == Guid.Empty ? DefaultSpace : _runners.TryGetValue(space, out var entry) ? entry.Runner.Replica : null;
+    public HostedSpace? Find(Guid space) => space == Guid.Empty ? DefaultSpace : RunnerOf(space)?.Replica;
+
+    public ReplicaRunner? RunnerOf(Guid space) => _runners.TryGetValue(space, out var entry) ? entry.Runner : null;
 
     /// <summary>Whether the replica of a space is running, starting or stopping.</summary>
     public bool Runs(Guid space) => _runners.TryGetValue(space, out var entry) && !entry.Run.IsCompleted;
@@ -200,6 +203,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_runners.Values.Select(entry => entry.Run));
+        if (isGraceful) await Catalogue.CompactAsync();
         // Last, because the others need the node's port to hand over.
         if (isGraceful) await DefaultSpace.LeaveAsync();
     }
@@ -240,7 +244,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         Catalogue.Load(Default.Current!.Cluster);
         _loaded.SetResult();
         var (seen, announcing) = (new LocalCatalogue.Copy(Planning.Catalogue.Empty, Guid.Empty), Task.CompletedTask);
-        while (true)
+        for (var compactedAt = Time.GetTimestamp(); ;)
         {
             await Exchange.FetchAsync(stop);
             var copy = Catalogue.Own;
@@ -254,6 +258,12 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             // A cluster that has never had a key space opens no link.
             var isInPool = copy.Catalogue.Version > 0 || Settings.Pool.IsSpare || Catalogue.HasFiles;
             if (isInPool && announcing.IsCompleted) announcing = Exchange.AnnounceAsync(stop);
+            if (Time.GetElapsedTime(compactedAt) >= CompactionInterval)
+            {
+                await Catalogue.CompactAsync();
+                compactedAt = Time.GetTimestamp();
+            }
+
             await _wakeup.PauseAsync(isInPool ? Interval : Timeout.InfiniteTimeSpan, stop);
         }
     }
@@ -264,23 +274,24 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         foreach (var id in ended) _runners.TryRemove(id, out _);
         if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
         Sweeper.Wakeup.Signal();
-        var names = Placed.Where(space => space.RunsOn(Self)).SelectMany(space => space.Nodes.Concat(space.Leaving));
-        Member[] peers = [.. names.Except([Self]).Select(Catalogue.Find).OfType<Member>()];
+        var names = catalogue.Nodes.Keys.Where(node =>
+            node != Self && catalogue.Spaces.Values.Any(space => space.RunsOn(Self) && space.RunsOn(node)));
+        Member[] peers = [.. names.Select(Catalogue.Find).OfType<Member>()];
         if (peers.Length > 0 || _links.IsValueCreated) Links.Keep(peers);
-        var hasMoved = catalogue.Nodes.Values.Any(node => node.Version > seen);
-        foreach (var runner in Runners)
-        {
-            if (hasMoved || runner.Record.Version > seen || !catalogue.IsCurrent(runner.Record)) runner.Wakeup.Signal();
-        }
+        var concernsAll = seen == 0 || catalogue.Nodes.Values.Any(node => node.Version > seen);
+        // By name, because a replacement stops its namesake, and gives the name back if it fails.
+        var changed = catalogue.After(seen).Records.OfType<SpaceRecord>().Select(space => space.Name).ToHashSet();
+        foreach (var runner in Runners.Where(runner => concernsAll || changed.Contains(runner.Name)))
+            runner.Wakeup.Signal();
 
         // All nodes queue their starts in one order, because a replica that waits for its peers takes CPU time.
-        foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id))
+        foreach (var space in catalogue.ById.Values.Where(s => !_runners.ContainsKey(s.Id) && catalogue.Decides(s))
             .OrderBy(s => s.Name, StringComparer.Ordinal))
         {
             var mayHaveFiles = space.Version > seen || ended.Contains(space.Id);
             if (space.RunsOn(Self) || mayHaveFiles && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
-                var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
+                var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name)) { Name = space.Name };
                 var run = runner.RunAsync(stop);
                 _runners[space.Id] = (runner, run);
                 _ = run.ContinueWith(_ => _wakeup.Signal(), TaskScheduler.Default);

@@ -24,7 +24,8 @@ internal abstract record NodeCall
     /// <param name="Cluster">The id of the default space.</param>
     /// <param name="Delta">The changes.</param>
     /// <param name="Adopts">Whether the operator asks the node to leave a pool that is gone.</param>
-    public sealed record Sync(Guid Cluster, CatalogueDelta Delta, bool Adopts = false) : NodeCall;
+    /// <param name="Only">The one space about which a report is needed; null for all. 0.6.0 ignores it.</param>
+    public sealed record Sync(Guid Cluster, CatalogueDelta Delta, bool Adopts = false, Guid? Only = null) : NodeCall;
 
     /// <summary>From a node, as NAME@HOST:PORT, that no controller has called for some time.</summary>
     public sealed record Announce(string Node) : NodeCall;
@@ -107,6 +108,9 @@ internal enum Service
 internal sealed record NodeResponse(string? Failure = null, SpaceError Error = SpaceError.Invalid)
 {
     public NodeReport? Report { get; init; }
+
+    /// <summary>Whether the report has no orphans, and only the replica that was asked for.</summary>
+    public bool IsPartial { get; init; }
 
     public CatalogueDelta? Delta { get; init; }
 

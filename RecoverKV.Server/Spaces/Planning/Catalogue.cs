@@ -85,6 +85,9 @@ internal sealed class Catalogue
 
     private ILookup<string, SpaceRecord> ByDirectory => field ??= ById.Values.ToLookup(space => space.Directory);
 
+    /// <summary>The pause between two surveys of a pool without work. A survey's cost grows with the spaces.</summary>
+    public TimeSpan SurveyInterval => TimeSpan.FromMilliseconds(3 * Math.Clamp(Spaces.Count, 1000, 3000));
+
     /// <summary>The record of a replica's directory, whose name has only a part of the id.</summary>
     public SpaceRecord? FindByDirectory(SpaceRecord found) => ByDirectory[found.Directory].FirstOrDefault();
 
@@ -120,18 +123,26 @@ internal sealed class Catalogue
     public Catalogue With(CatalogueDelta delta)
     {
         if (delta.Since > Version || delta.Version <= Version || Version > 0 && delta.Pool != Pool) return this;
-        var (spaces, byId, nodes) = (Empty.Spaces.ToBuilder(), ById.ToBuilder(), Nodes.ToBuilder());
+        var (spaces, byId, nodes) = (Spaces.ToBuilder(), ById.ToBuilder(), Nodes.ToBuilder());
+        var movesName = false;
         foreach (var record in delta.Records.OrderBy(record => record.Version))
         {
             if (record is NodeRecord node && !(nodes.GetValueOrDefault(node.Name)?.Version > node.Version))
                 nodes[node.Name] = node;
-            if (record is SpaceRecord space && !(byId.GetValueOrDefault(space.Id)?.Version > space.Version))
-                byId[space.Id] = space;
+            if (record is not SpaceRecord space || byId.GetValueOrDefault(space.Id)?.Version > space.Version) continue;
+            movesName |= space.Phase == SpacePhase.Deleted
+                || spaces.GetValueOrDefault(space.Name, space).Id != space.Id;
+            spaces[space.Name] = byId[space.Id] = space;
         }
 
         // A replacement takes the name, and gives it back if it is deleted before it opens.
-        foreach (var space in byId.Values.Where(space => space.Phase != SpacePhase.Deleted).OrderBy(s => s.Version))
-            spaces[space.Name] = space;
+        if (movesName)
+        {
+            spaces.Clear();
+            foreach (var space in byId.Values.Where(space => space.Phase != SpacePhase.Deleted).OrderBy(s => s.Version))
+                spaces[space.Name] = space;
+        }
+
         return new Catalogue
         {
             Pool = delta.Pool,

@@ -239,7 +239,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     }
 
     private string Advice => _placement.AtLimit is [_, ..] nodes
-        ? $"recoverkv.max-replicas is reached on {string.Join(", ", nodes)}; see `recoverkv pool list`"
+        ? $"recoverkv.max-replicas is reached on {string.Join(", ", nodes)}, or the limit on open files; see "
+            + "`recoverkv pool list`"
         : _placement.Short.Count > 0 ? $"the memory or disk of {string.Join(", ", _placement.Short)} is really in use"
         : "see `recoverkv pool list`";
 

@@ -58,7 +58,7 @@ internal sealed record SurveyedNode(
 /// <summary>The state of a pool at one time. It may be wrong, which costs only time. Immutable.</summary>
 internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode> nodes)
 {
-    private readonly ILookup<Guid, (string Node, ReplicaReport Report)> _replicas = nodes
+    private ILookup<Guid, (string Node, ReplicaReport Report)> Replicas => field ??= nodes
         .SelectMany(node => (node.Report?.Replicas ?? []).Append(node.Report?.Default).OfType<ReplicaReport>()
             .Select(report => (node.Name, Report: report)))
         .ToLookup(replica => replica.Report.Space);
@@ -93,14 +93,14 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
     ];
 
     /// <summary>The sequencer of a space; null if none has reported.</summary>
-    public (string Node, ReplicaReport Report)? LeaderOf(SpaceRecord space) => _replicas[space.Id]
+    public (string Node, ReplicaReport Report)? LeaderOf(SpaceRecord space) => Replicas[space.Id]
         .Where(replica => replica.Report.Leads).OrderBy(replica => replica.Report.Epoch).ToArray() is [.., var last]
             ? last
             : null;
 
     /// <summary>The report of the replica that knows most; an empty one if there is none.</summary>
     public ReplicaReport BestReportOf(SpaceRecord space) => LeaderOf(space)?.Report
-        ?? _replicas[space.Id].Select(replica => replica.Report).MaxBy(report => (report.Revision, report.Epoch))
+        ?? Replicas[space.Id].Select(replica => replica.Report).MaxBy(report => (report.Revision, report.Epoch))
         ?? new ReplicaReport(space.Id);
 
     /// <summary>Whether the members of a space are the wished ones, and its sequencer knows that wish.</summary>
@@ -113,7 +113,7 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
         catalogue.Spaces.GetValueOrDefault(name ?? "") is { Phase: SpacePhase.Open } space && LeaderOf(space) is null;
 
     public bool HasData(SpaceRecord space, string node) =>
-        _replicas[space.Id].Any(replica => replica.Node == node && replica.Report.Epoch > 0);
+        Replicas[space.Id].Any(replica => replica.Node == node && replica.Report.Epoch > 0);
 
     /// <summary>The size of a replica's files, running or not; null if its node has not reported it.</summary>
     public long? DiskBytesOf(SpaceRecord space, string node) =>
@@ -124,14 +124,14 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
     public bool Responds(string node) => Nodes.GetValueOrDefault(node)?.Report is not null;
 
     /// <summary>The reports about a space, by node.</summary>
-    public Dictionary<string, ReplicaReport> ReportsOf(SpaceRecord space) => _replicas[space.Id].ToDictionary();
+    public Dictionary<string, ReplicaReport> ReportsOf(SpaceRecord space) => Replicas[space.Id].ToDictionary();
 
     /// <summary>What each replica of a space reserves. That is never less than its use, which may exceed a lowered
     /// quota.</summary>
     public (long Memory, long Disk) CostOf(SpaceRecord space)
     {
         var (memory, disk) = (space.Cost - SpaceRecord.Overhead, 0L);
-        foreach (var (_, report) in _replicas[space.Id])
+        foreach (var (_, report) in Replicas[space.Id])
             (memory, disk) = (Math.Max(memory, report.UsedBytes), Math.Max(disk, report.DiskBytes));
         return (memory + SpaceRecord.Overhead, Math.Max(disk, SpaceDisk.For(memory)));
     }

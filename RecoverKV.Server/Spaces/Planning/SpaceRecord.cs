@@ -90,7 +90,8 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     internal string[] Target => Planned ?? Nodes;
 
     /// <summary>The nodes that have a replica, or will.</summary>
-    internal IEnumerable<string> Hosts => Nodes.Union(Leaving).Union(Target);
+    internal IEnumerable<string> Hosts =>
+        Leaving is [] && Planned is null ? Nodes : Nodes.Union(Leaving).Union(Target);
 
     /// <summary>The name of a replica's data directory.</summary>
     internal string Directory => $"{Name}.{Id.ToString("N")[..12]}";

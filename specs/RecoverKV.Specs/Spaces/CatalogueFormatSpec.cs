@@ -39,5 +39,15 @@ public sealed class CatalogueFormatSpec
         Assert.True(live.Figures!.Revision > undone.Figures!.Revision);
     }
 
+    // The node was killed after it had appended the founding and the opening of the last spaces.
+    [Fact]
+    public void A_stored_catalogue_keeps_its_appended_changes()
+    {
+        var (catalogue, _) = CatalogueFile.Read(
+            Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "catalogue-0.7.0"));
+
+        Assert.Equal(67, catalogue.Spaces.Values.Count(space => space.Phase == SpacePhase.Open));
+    }
+
     private static Guid Id(int digit) => new(new string((char)('0' + digit), 32));
 }
