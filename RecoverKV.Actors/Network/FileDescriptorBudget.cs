@@ -20,9 +20,10 @@ internal sealed class FileDescriptorBudget(int limit)
     /// <summary>How many connections that have said nothing yet may wait; more are no sign of clients.</summary>
     internal int Silent => Math.Clamp(limit / 16, 8, 1024);
 
-    /// <summary>How many replicas of key spaces can be open beside the default one, with some room for clients. Each
-    /// holds its lock, its event count, and two connections to the journal and its write-ahead log.</summary>
-    internal int Replicas => Math.Max(0, limit - limit / 16 - 200) / 6;
+    /// <summary>How many replicas of key spaces can be open beside the default one. Each holds its lock, its event
+    /// count, and two connections to the journal and its write-ahead log. A quarter is left to clients, whose calls
+    /// pile up during a fail-over.</summary>
+    internal int Replicas => Math.Max(0, limit / 4 * 3 - 200) / 6;
 
     // Kept for peers, the journal, logs, and what the runtime opens in between.
     private int Kept => Math.Clamp(limit / 8, 16, 96);

@@ -35,6 +35,7 @@ var (
 		"the `COMMAND` of a node of a further store, with {index} (0 to 2), {dir} and {port};\n"+
 			"it need only answer Put and Range, and node 0 counts as its leader")
 	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore and snapshot, a multiple of 100")
+	megabytes  = flag.Int("megabytes", 450, "the size of the data in the row bulk")
 	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
 	leaseTTL   = flag.Int("lease", 30, "the TTL in seconds of each tenant's lease in the row dense; 0 for no lease")
 	killCount  = flag.Int("kills", 100, "kills of the leader in each round of the row kills")

@@ -70,6 +70,7 @@ var rows = []row{
 	{name: "cost-archive", run: costOfArchive, byName: true},
 	{name: "restore", run: restoreFromArchive, byName: true},
 	{name: "snapshot", run: exportAndImport, byName: true},
+	{name: "bulk", run: bulkData, byName: true},
 	onlyAs("members-add", fault("", "A fourth node joins", aFollower, addMember)),
 	onlyAs("members-remove-follower", fault("", "A follower is removed", aFollower, removeMember)),
 	onlyAs("members-remove-leader", fault("", "The leader is removed", theLeader, removeMember)),

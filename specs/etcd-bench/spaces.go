@@ -76,7 +76,7 @@ func denseSpaces(c *cluster) ([]figure, error) {
 	}
 	// The pool reserves 4 MiB for each replica, and does not overbook that.
 	tenths, err := c.createSpaces(fmt.Sprintf(`max-replicas = %d, etcd.space-domain = kv.test
-		memory-limit = 32GiB, overbook { memory = 100, disk = 100 }`, *spaceCount))
+		memory-limit = 23GiB, overbook { memory = 100, disk = 100 }`, *spaceCount))
 	if err != nil {
 		return nil, err
 	}
