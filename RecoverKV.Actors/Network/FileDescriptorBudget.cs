@@ -20,10 +20,9 @@ internal sealed class FileDescriptorBudget(int limit)
     /// <summary>How many connections that have said nothing yet may wait; more are no sign of clients.</summary>
     internal int Silent => Math.Clamp(limit / 16, 8, 1024);
 
-    /// <summary>How many replicas of key spaces can be open beside the default one. Each holds its lock, its event
-    /// count, and two connections to the journal and its write-ahead log. A quarter is left to clients, whose calls
-    /// pile up during a fail-over.</summary>
-    internal int Replicas => Math.Max(0, limit / 4 * 3 - 200) / 6;
+    /// <summary>How many replicas of key spaces can be open beside the default one. A new one holds 6 descriptors, and
+    /// one that has written much 13: its lock, its event count, and the connections to its two databases.</summary>
+    internal int Replicas => Math.Max(0, limit - 200) / 13;
 
     // Kept for peers, the journal, logs, and what the runtime opens in between.
     private int Kept => Math.Clamp(limit / 8, 16, 96);

@@ -91,8 +91,8 @@ internal static class StateParts
     /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
     public static BackupInfo? Save(CheckpointFile file, BackupInfo info, StateChunk chunk)
     {
-        // A node sends large parts while it has no other clients, so nobody waits for a disk that it may share.
-        file.Take(info.At, chunk.Part, hurries: chunk.Part.Bytes > 2 * BackupRequest.SmallPart);
+        // A replica sends large parts only while it has no other clients, or for a single large value.
+        file.Take(info.At, chunk.Part, hurries: chunk.Part is { Bytes: > 2 * BackupRequest.SmallPart, KeyCount: > 1 });
         return chunk.Next is null ? Backup.Finish(file, info) : null;
     }
 

@@ -20,14 +20,15 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     // When a vacated spare counts as gone. A later node of that name takes replicas.
     private static readonly TimeSpan SwitchedOff = TimeSpan.FromSeconds(30);
 
-    // A controller that was paused or had no quorum does not know whether a node was down meanwhile.
-    private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(10);
+    // Of the pause between two surveys. A controller that was paused or had no quorum knows nothing of that time.
+    private static readonly TimeSpan Overrun = TimeSpan.FromSeconds(7);
 
     // For how long a restored cluster waits for its spares before it adopts spaces, which gives them new cluster ids.
     private static readonly TimeSpan SpareTime = TimeSpan.FromSeconds(20);
 
     private readonly long _begunAt = host.Time.GetTimestamp();
     private readonly Dictionary<string, Peer> _peers = [];
+    private long _completeAt;
 
     private sealed class Peer
     {
@@ -42,11 +43,15 @@ internal sealed class Surveyor(IPoolNode host, Guid cluster, ConcurrentDictionar
     /// <summary>Whether this cluster seems to be restored in the place of a former one, but has no proof yet.</summary>
     public bool AwaitsProof { get; private set; }
 
+    private TimeSpan MaxGap => host.Catalogue.Current.SurveyInterval + Overrun;
+
     /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
     /// <param name="only">If given, the nodes' last reports about all other spaces are kept.</param>
     /// <param name="stop">Ends the survey.</param>
     public async Task<PoolSurvey> RunAsync(bool adopts, Guid? only, CancellationToken stop)
     {
+        if (only is null || host.Time.GetElapsedTime(_completeAt) > MaxGap)
+            (only, _completeAt) = (null, host.Time.GetTimestamp());
         while (true)
         {
             var catalogue = host.Catalogue.Current;

@@ -93,7 +93,8 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         var isOwn = cluster == Guid.Empty
             ? copy.Catalogue.Addresses.GetValueOrDefault(settings.Self.Node.Name)?.IsWhere(settings.Self) == true
             : cluster == copy.Cluster;
-        if (isOwn) (_copy, _saved) = (copy, copy.Catalogue.Version);
+        // The last run may have ended before it had compacted the file.
+        if (isOwn) (_copy, _saved, _hasAppended) = (copy, copy.Catalogue.Version, IsLarge(copy.Catalogue));
         else Quarantine(copy);
     }
 
@@ -125,6 +126,8 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
 
     private static string RootOf(NodeSettings node) => Path.Combine(node.Data, DirectoryContents.Spaces);
 
+    private static bool IsLarge(Catalogue catalogue) => catalogue.ById.Count > RewrittenRecords;
+
     private async Task ChangeAsync(Action change)
     {
         await _files.RunAsync(() =>
@@ -141,13 +144,15 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             LogEvents.CatalogueQuarantined,
             $"The catalogue of key spaces from the cluster {copy.Cluster} is quarantined, because the cluster or this "
             + "node's address has changed. Its replicas are kept, and run if the controller lists them."));
+        // No compaction follows, and no node can fetch this copy again.
+        if (IsLarge(copy.Catalogue)) _files.TryWrite(copy);
         _files.Quarantine(copy.Cluster);
     }
 
     private void Store(Catalogue catalogue, Guid cluster, CatalogueDelta? change)
     {
         var copy = new Copy(catalogue, cluster);
-        if (catalogue.Version > _saved) Save(copy, _mayAppend && Current.ById.Count > RewrittenRecords ? change : null);
+        if (catalogue.Version > _saved) Save(copy, _mayAppend && IsLarge(Current) ? change : null);
         _copy = copy;
     }
 

@@ -33,6 +33,15 @@ public sealed class CatalogueChangesSpec : IDisposable
     }
 
     [Fact]
+    public async Task The_changes_that_a_killed_node_has_left_are_compacted_too()
+    {
+        await AddAsync(100, 1, 1);
+        await Load().CompactAsync();
+
+        Assert.Equal((2, 102), (File.ReadAllLines(Path).Length, Load().Current.Spaces.Count));
+    }
+
+    [Fact]
     public async Task An_interrupted_change_is_left_out_and_does_not_spoil_the_next()
     {
         await AddAsync(100, 1);
@@ -79,7 +88,7 @@ public sealed class CatalogueChangesSpec : IDisposable
         await _local.ReplaceAsync(Catalogue.Empty, Guid.NewGuid());
         await _local.CompactAsync();
 
-        Assert.False(File.Exists(Path));
+        Assert.Equal(2, File.ReadAllLines(Assert.Single(Directory.GetFiles(_folder.File("spaces")))).Length);
         Assert.Equal(102, Assert.Single(Load().Former).Spaces.Count);
     }
 

@@ -49,7 +49,7 @@ public sealed class LargePoolSpec
             Assert.Contains("the limit on open files", refusal.Message, StringComparison.Ordinal);
         }
 
-        Assert.Equal((400 / 4 * 3 - 200) / 6, created);
+        Assert.Equal((400 - 200) / 13, created);
         await using (Start())
         {
             for (var i = 0; i < created; i++)
