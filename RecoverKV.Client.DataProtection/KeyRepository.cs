@@ -10,6 +10,8 @@ internal sealed class KeyRepository(IRecoverKvClient client, string prefix) : ID
 {
     private readonly KeyRange _range = KeyRange.Prefix(prefix);
 
+    public IRecoverKvClient Client => client;
+
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
     public void StoreElement(XElement element, string friendlyName)

@@ -4,6 +4,8 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RecoverKV.Client.Extensions;
+using RecoverKV.Client.Health;
 
 namespace RecoverKV.Client.DataProtection;
 
@@ -30,9 +32,21 @@ internal sealed partial class KeyRingWatcher(
         _changes.Dispose();
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        RepeatAsync(() => repository.WatchAsync(id => OnChange(id, stoppingToken), stoppingToken), null, stoppingToken),
-        RepeatAsync(() => ReloadAsync(stoppingToken), Changed, stoppingToken));
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var state = new PartState(
+            PartRegistry.Of(repository.Client), "key ring", () => LazyClient.ProblemOf(repository.Client),
+            status => ClusterLog.StateChanged(logger, status));
+        await Task.WhenAll(
+            RepeatAsync(() => repository.WatchAsync(OnWatched, stoppingToken), null, state, stoppingToken),
+            RepeatAsync(() => ReloadAsync(stoppingToken), Changed, state, stoppingToken)).ConfigureAwait(false);
+
+        void OnWatched(Guid? addedKey)
+        {
+            state.Report(null);
+            OnChange(addedKey, stoppingToken);
+        }
+    }
 
     // A reload creates a key if it cannot use the default key or its successor. If a new key caused such a reload, the
     // key that it creates would cause the next one, here or in another instance, without end.
@@ -85,7 +99,7 @@ internal sealed partial class KeyRingWatcher(
         }
     }
 
-    private async Task RepeatAsync(Func<Task> work, Action? retry, CancellationToken stop)
+    private async Task RepeatAsync(Func<Task> work, Action? retry, PartState state, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -95,6 +109,7 @@ internal sealed partial class KeyRingWatcher(
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
+                state.Report(e.GetBaseException().Message);
                 if (!stop.IsCancellationRequested) LogInterrupted(e.GetBaseException().Message);
             }
 

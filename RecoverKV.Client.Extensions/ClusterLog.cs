@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Diagnostics;
+using RecoverKV.Client.Health;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -9,6 +10,8 @@ namespace RecoverKV.Client.Extensions;
 /// </summary>
 internal sealed partial class ClusterLog(ILogger logger, string client, string endpoints) : IClusterListener
 {
+    public const string Category = "RecoverKV.Client";
+
     private readonly Lock _gate = new();
     private Task _written = Task.CompletedTask;
     private string? _lastFailure;
@@ -37,6 +40,25 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
     });
 
     public void ClusterReplaced() => Write(() => LogClusterReplaced(client, endpoints));
+
+    public void OtherClusterFound(string explanation) => Write(() => LogOtherClusterFound(client, explanation));
+
+    public static void StateChanged(ILogger logger, PartStatus status)
+    {
+        if (status.Problem is null) PartWorking(logger, status.Name);
+        else PartNotWorking(logger, status.Name, status.Since, status.Problem);
+    }
+
+    /// <summary>A client that connects in the background, and logs here.</summary>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    public static LazyClient Connect(string name, RecoverKvOptions options, ILogger logger)
+    {
+        var (endpoints, resolved) = options.Resolve();
+        var log = new ClusterLog(logger, name, string.Join(", ", endpoints));
+        // The client outlives the request that first resolves it, and must not keep its logging scope or activity.
+        using (ExecutionContext.SuppressFlow())
+            return new(new ClientSource(endpoints, resolved with { Listener = log }, followsNewCluster: true));
+    }
 
     private void Write(Action log)
     {
@@ -146,4 +168,15 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
     [LoggerMessage(
         24, LogLevel.Warning, "A view skips {Count} unreadable key(s) at revision {Revision}, such as {Key}: {Error}.")]
     public static partial void ViewKeysSkipped(ILogger logger, int count, long revision, string key, string error);
+
+    [LoggerMessage(25, LogLevel.Warning, "The {Part} has not been working since {Since:u}. {Reason}")]
+    private static partial void PartNotWorking(ILogger logger, string part, DateTimeOffset since, string reason);
+
+    [LoggerMessage(26, LogLevel.Information, "The {Part} works again.")]
+    private static partial void PartWorking(ILogger logger, string part);
+
+    [LoggerMessage(
+        EventId = 27, EventName = "OtherClusterFound", Level = LogLevel.Warning,
+        Message = "Client {Client} stays with its cluster. {Reason}")]
+    private partial void LogOtherClusterFound(string client, string reason);
 }

@@ -2,38 +2,46 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Health;
 
 namespace RecoverKV.Client.Extensions;
 
-/// <summary>Passes if a linearizable read succeeds in time. The key need not exist.</summary>
+/// <summary>Passes if a linearizable read succeeds in time, and all parts work. The key need not
+/// exist.</summary>
 /// <param name="client">The client.</param>
+/// <param name="parts">The recipes, settings and integrations that it reports.</param>
 /// <param name="timeout">The time limit.</param>
 /// <param name="isDenied">Whether an earlier check has found that the user may not read the key. The read is then not
 /// repeated, because each refusal is an event in the audit log.</param>
-internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan timeout, StrongBox<bool> isDenied)
-    : IHealthCheck
+internal sealed class RecoverKvHealthCheck(
+    IRecoverKvClient client, PartRegistry[] parts, TimeSpan timeout, StrongBox<bool> isDenied) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
+        string? failure = null;
         try
         {
             await ReadAsync(limit.Token).ConfigureAwait(false);
-            return HealthCheckResult.Healthy();
         }
         catch (RecoverKvException e)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, e.Message);
+            failure = e.Message;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            var cause = (client as LazyClient)?.Failure ?? "The cluster may have no quorum.";
-            return new HealthCheckResult(context.Registration.FailureStatus, string.Create(
+            var cause = LazyClient.ProblemOf(client) ?? "The cluster may have no quorum.";
+            failure = string.Create(
                 CultureInfo.InvariantCulture,
-                $"A read did not complete within {timeout.TotalSeconds:0.###} s. {cause}"));
+                $"A read did not complete within {timeout.TotalSeconds:0.###} s. {cause}");
         }
+
+        var (problems, all) = await PartRegistry.CheckAsync(parts, limit.Token).ConfigureAwait(false);
+        return failure is null && problems is null
+            ? HealthCheckResult.Healthy(data: all)
+            : new HealthCheckResult(context.Registration.FailureStatus, $"{failure} {problems}".Trim(), data: all);
     }
 
     private async Task ReadAsync(CancellationToken cancellation)

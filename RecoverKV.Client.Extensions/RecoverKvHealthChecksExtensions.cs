@@ -1,6 +1,9 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RecoverKV.Client;
 using RecoverKV.Client.Extensions;
+using RecoverKV.Client.Health;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -8,7 +11,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RecoverKvHealthChecksExtensions
 {
     /// <summary>
-    /// Adds a check that passes while a registered client can do a linearizable read, which needs a quorum.
+    /// Adds a check that passes while a registered client can do a linearizable read, which needs a quorum, and
+    /// while its recipes, the live settings and the Akka.NET integrations work.
     /// </summary>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="clientName">The service key of a keyed client, or null for the client without a key.</param>
@@ -29,7 +33,19 @@ public static class RecoverKvHealthChecksExtensions
         // The check applies the timeout itself, so that it can report the cause.
         return builder.Add(new HealthCheckRegistration(
             name ?? (clientName is null ? "recoverkv" : $"recoverkv-{clientName}"),
-            provider => new RecoverKvHealthCheck(provider.GetClient(clientName), limit, isDenied),
+            provider => new RecoverKvHealthCheck(
+                provider.GetClient(clientName), [.. PartsOf(provider, clientName)], limit, isDenied),
             failureStatus, tags));
+    }
+
+    // Parts with a client of their own belong to the check of the default client, if there is one.
+    private static IEnumerable<PartRegistry> PartsOf(IServiceProvider services, string? clientName)
+    {
+        yield return PartRegistry.Of(services.GetClient(clientName));
+        var hasDefault = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IRecoverKvClient)) == true;
+        if (clientName is not null && hasDefault) yield break;
+        if (services.GetService<PartRegistry>() is { } hosted) yield return hosted;
+        foreach (var settings in RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()))
+            yield return PartRegistry.Of(settings);
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using RecoverKV.Client;
 using RecoverKV.Client.Extensions;
+using RecoverKV.Client.Health;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -103,13 +104,14 @@ public static class RecoverKvServiceCollectionExtensions
         var options = services.AddOptions<RecoverKvOptions>(name).Configure(read).ValidateOnStart();
         if (configure is not null) options.Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RecoverKvOptions>, OptionsValidator>());
+        services.AddHostedService<HostLogger.Starter>().TryAddSingleton<PartRegistry>();
         if (name is null) services.TryAddSingleton<IRecoverKvClient>(Create);
         else services.TryAddKeyedSingleton<IRecoverKvClient>(name, (provider, _) => Create(provider));
         return services;
 
-        LazyClient Create(IServiceProvider provider) => new(
+        LazyClient Create(IServiceProvider provider) => ClusterLog.Connect(
             name ?? "default", provider.GetRequiredService<IOptionsMonitor<RecoverKvOptions>>().Get(name),
-            provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance);
+            provider.GetService<ILoggerFactory>()?.CreateLogger(ClusterLog.Category) ?? NullLogger.Instance);
     }
 
     private static IServiceCollection OrConnectionString(this IServiceCollection services, string? name) =>

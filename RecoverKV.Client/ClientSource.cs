@@ -29,7 +29,7 @@ internal sealed class ClientSource : IAsyncDisposable
         bool onDemand = false)
     {
         (_contactPoints, _followsNewCluster, _isOnDemand) = (contactPoints, followsNewCluster, onDemand);
-        _options = options with { DefersLoginFailure = true };
+        _options = options with { DefersLoginFailure = true, GrantedLeases = options.OwnNode is null ? new() : null };
         if (options.OwnNode is null && !onDemand) _connected = ConnectAsync();
     }
 
@@ -44,6 +44,21 @@ internal sealed class ClientSource : IAsyncDisposable
 
     /// <summary>Why the last attempt to connect failed, or null if none has.</summary>
     internal string? LastFailure => _lastFailure;
+
+    /// <summary>Why calls cannot succeed now; null if no reason is known. Asking counts as a use.</summary>
+    internal string? Problem
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_end.IsCancellationRequested) return null;
+                return Current is { IsCompletedSuccessfully: true } connected
+                    ? connected.Result.Problem
+                    : _lastFailure ?? $"No node has answered at {string.Join(", ", _contactPoints!)} yet.";
+            }
+        }
+    }
 
     /// <summary>The client. The task completes when a node has answered.</summary>
     internal Task<RecoverKvClient> Current
@@ -117,11 +132,13 @@ internal sealed class ClientSource : IAsyncDisposable
                 var client = await RecoverKvClient.ConnectAsync(contactPoints, _options, end).ResumeOnWorker();
                 if (client.LoginFailure is { } failure) _options.Listener?.ConnectFailed(failure);
                 else _options.Listener?.Connected();
+                _lastFailure = null;
                 return client;
             }
-            catch (NotDoneException e) when (!_isOnDemand)
+            catch (NotDoneException e)
             {
                 Failed(e.Message);
+                if (_isOnDemand) throw;
             }
             catch (ArgumentException e) when (!_isOnDemand && _options.Tls is not null)
             {

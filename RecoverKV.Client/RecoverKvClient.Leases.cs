@@ -32,6 +32,7 @@ public sealed partial class RecoverKvClient
                 {
                     var result = await DoAsync(grant, end, cancellationToken).ConfigureAwait(false);
                     var lease = id == 0 ? result.Uid : id;
+                    _options.GrantedLeases?.Add(lease, ClusterId);
                     if (_clock() - askedAt > grant.TimeToLive / 3)
                     {
                         // Nobody knows how much of its time had passed when the answer came.
@@ -63,8 +64,8 @@ public sealed partial class RecoverKvClient
     public Task<LeaseState?> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
         RunAsync("keep_alive", async () =>
         {
-            var (leases, askedAt) =
-                await LeaseQuestions.AskAsync(LeaseQuestion.KeepAlive, id, cancellationToken).ConfigureAwait(false);
+            var (leases, askedAt) = await LeaseQuestions
+                .AskAsync(LeaseQuestion.KeepAlive, Localize(id), cancellationToken).ConfigureAwait(false);
             if (leases is not [var state]) return null;
             _core.Leases.Told(state, askedAt);
             return state.TimeToLive == 0 ? null : state;
@@ -75,8 +76,8 @@ public sealed partial class RecoverKvClient
     public Task<LeaseState?> GetLeaseAsync(long id, CancellationToken cancellationToken = default) =>
         RunAsync("get_lease", async () =>
         {
-            var (leases, _) =
-                await LeaseQuestions.AskAsync(LeaseQuestion.Show, id, cancellationToken).ConfigureAwait(false);
+            var (leases, _) = await LeaseQuestions
+                .AskAsync(LeaseQuestion.Show, Localize(id), cancellationToken).ConfigureAwait(false);
             return leases is [{ TimeToLive: > 0 } state]
                 ? state with { Keys = [.. state.Keys.Select(k => k.Detach())] }
                 : null;
@@ -128,6 +129,7 @@ public sealed partial class RecoverKvClient
         {
             var revoke = new RevokeLease(lease.Id, lease.Granted);
             await CleanUpAsync(() => ExecuteAsync(revoke, CancellationToken.None)).ConfigureAwait(false);
+            if (!IsReplaced && !IsDisposed) _options.GrantedLeases?.Remove(lease.Id, ClusterId);
             if (afterwards is not null) await CleanUpAsync(afterwards).ConfigureAwait(false);
             Volatile.Write(ref _awaitRevocationsUntil, 0);
         }

@@ -168,6 +168,8 @@ public sealed partial class RecoverKvClient
         var route = Map.Find(from);
         _core.Received(message, route);
         _events.Received(route, Map.Table);
+        if (message is ClusterView view && Map.NoteCluster(from, view) is { } other)
+            _options.Listener?.OtherClusterFound(other);
         if (message is ClusterView && Map.Table is { } table && EndsSearch(table)) _found.TrySetResult();
     }
 

@@ -7,4 +7,8 @@ public sealed partial class RecoverKvClient
     internal string? WhyNoNodeIsReachable => Map.Table!.Nodes.All(n => Map.Reachability.Failure(n) is not null)
         ? Map.Explain("Still trying to connect.")
         : null;
+
+    /// <summary>Why its calls cannot succeed now, as far as it knows without one; otherwise null.</summary>
+    internal string? Problem => Map.Replaced is { } why ? $"T{why[1..]}"
+        : LoginFailure ?? (Map.Table!.Sequencer is { IsThere: true } ? null : Map.Explain("No sequencer responds."));
 }

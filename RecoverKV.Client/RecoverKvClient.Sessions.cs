@@ -22,6 +22,6 @@ public sealed partial class RecoverKvClient : IWriter
         write.Broken(View, _options.Delegation?.Principal, out var bytes) is { } broken
             ? Task.FromException<WriteResult>(Refuse(broken))
             : ForCaller(_core.Writes.Submit(
-                write.Operations, write.ReturnPrevious, bytes, deadline, cancellation, write.Command, fillPrevious,
-                write.Number));
+                write.Operations, write.ReturnPrevious, bytes, deadline, cancellation, Localize(write.Command),
+                fillPrevious, write.Number));
 }

@@ -75,6 +75,9 @@ public sealed record RecoverKvClientOptions
     /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
     internal IClusterListener? Listener { get; init; }
 
+    /// <summary>Shared by the clients of one <see cref="ClientSource"/>; null for other clients.</summary>
+    internal Leases.GrantedLeases? GrantedLeases { get; init; }
+
     internal void Validate()
     {
         Check(Deadline, nameof(Deadline));

@@ -28,7 +28,7 @@ fi
 release=(-c Release --nologo -v quiet)
 if git rev-parse --verify --quiet HEAD > /dev/null 2>&1; then release+=(-p:ContinuousIntegrationBuild=true); fi
 
-for library in RecoverKV.{Client,Client.{Akka,Extensions,DataProtection,DistributedLock},Actors,Server}; do
+for library in RecoverKV.{Client,Client.{Akka{,.Management},Extensions,DataProtection,DistributedLock},Actors,Server}; do
   echo "Packing $library"
   dotnet pack $library "${release[@]}" -o "$out"
 done

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Event;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Health;
 using AkkaLease = Akka.Coordination.Lease;
 
 namespace RecoverKV.Client.Akka.Coordination;
@@ -25,6 +26,7 @@ public sealed class RecoverKvLease : AkkaLease
 
     private readonly LeaseStoreSettings _store;
     private readonly ClientSource _client;
+    private readonly PartState _state;
     private readonly ILoggingAdapter _log;
 
     // Completes when the latest operation has ended. The fields below are written by one operation at a time.
@@ -38,12 +40,13 @@ public sealed class RecoverKvLease : AkkaLease
     private Action<Exception>? _callback;
     private CancellationTokenRegistration _onLost;
 
-    /// <summary>Creates the lease without connecting. <see cref="LeaseProvider"/> calls this constructor.</summary>
+    /// <summary>Creates the lease, which connects in the background. <see cref="LeaseProvider"/> calls this.</summary>
     /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
     public RecoverKvLease(LeaseSettings settings, ExtendedActorSystem system) : base(settings)
     {
         _store = LeaseStoreSettings.Read(settings, system.Settings.Setup.Get<LeaseSecrets>().GetOrElse(new()));
         _client = SharedClients.Of(system).Get(_store.Endpoints, _store.Options);
+        _state = SharedClients.Of(system).StateOf("Akka lease", _client);
         _log = Logging.GetLogger(system, nameof(RecoverKvLease));
     }
 
@@ -133,6 +136,7 @@ public sealed class RecoverKvLease : AkkaLease
         var reason = new LeaseException(
             $"{Settings.OwnerName} has lost the lease \"{Settings.LeaseName}\": it could not be renewed in time, its "
             + "key was changed, or the actor system has terminated.");
+        _state.Report(reason.Message);
         try
         {
             callback?.Invoke(reason);
@@ -162,12 +166,16 @@ public sealed class RecoverKvLease : AkkaLease
             {
                 // Earlier operations time out earlier, so this wait needs no limit.
                 await previous.ConfigureAwait(false);
-                result.SetResult(await operation(timeout.Token).ConfigureAwait(false));
+                var outcome = await operation(timeout.Token).ConfigureAwait(false);
+                _state.Report(null);
+                result.SetResult(outcome);
                 afterwards?.Invoke();
             }
             catch (Exception e)
             {
-                result.TrySetException(FailureOf(verb, e));
+                var failure = FailureOf(verb, e);
+                _state.Report(failure.Message);
+                result.TrySetException(failure);
             }
             finally
             {

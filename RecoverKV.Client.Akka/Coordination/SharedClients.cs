@@ -1,25 +1,48 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.DependencyInjection;
+using Akka.Event;
+using RecoverKV.Client.Akka.Hosting;
+using RecoverKV.Client.Health;
 
 namespace RecoverKV.Client.Akka.Coordination;
 
 /// <summary>
-/// The clients of an actor system's leases. Cluster sharding has a lease for each shard, so leases with the same
-/// settings share one client, which renews them in batches. The clients are closed when the system terminates.
+/// The clients of an actor system's leases and discovery, and the states of its integrations. Cluster sharding has a
+/// lease for each shard, so leases with the same settings share one client, which renews them in batches, and one
+/// state. Both end when the system terminates.
 /// </summary>
 internal sealed class SharedClients(ActorSystem system) : IExtension
 {
-    private readonly ConcurrentDictionary<(string, RecoverKvClientOptions), ClientSource> _clients = new();
+    private readonly ConcurrentDictionary<(string, RecoverKvClientOptions), Lazy<ClientSource>> _clients = new();
+    private readonly ConcurrentDictionary<(string, ClientSource), Lazy<PartState>> _states = new();
+
+    /// <summary>With Akka.Hosting those of the host, so that the health check of its client reports them too.</summary>
+    internal PartRegistry Parts { get; } =
+        system.Settings.Setup.Get<DependencyResolverSetup>().GetOrElse(null!)?.DependencyResolver
+            .GetService<PartRegistry>() ?? new();
 
     internal static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 
     internal ClientSource Get(IReadOnlyList<string> endpoints, RecoverKvClientOptions options) =>
-        _clients.GetOrAdd((string.Join(',', endpoints), options), _ =>
+        _clients.GetOrAdd((string.Join(',', endpoints), options), _ => new(() =>
         {
             var client = new ClientSource(endpoints, options, followsNewCluster: true, onDemand: true);
             system.RegisterOnTermination(() => client.DisposeAsync().AsTask());
             return client;
-        });
+        })).Value;
+
+    /// <summary>The state of an integration that has one of these clients.</summary>
+    internal PartState StateOf(string name, ClientSource client) => _states.GetOrAdd((name, client), key => new(() =>
+    {
+        var state = NewState(name, client);
+        _ = system.WhenTerminated.ContinueWith(_ => state.Dispose(), TaskScheduler.Default);
+        return state;
+    })).Value;
+
+    /// <summary>A state that follows a client's problems.</summary>
+    internal PartState NewState(string name, ClientSource client) =>
+        new(Parts, name, () => client.Problem, new AkkaLog(Logging.GetLogger(system, "RecoverKV")).StateChanged);
 
     private sealed class Provider : ExtensionIdProvider<SharedClients>
     {

@@ -1,13 +1,17 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Discovery;
 using Akka.Event;
 using RecoverKV.Client.Akka.Coordination;
+using RecoverKV.Client.Akka.Hosting;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Health;
+using RecoverKV.Client.Recipes;
 
 namespace RecoverKV.Client.Akka.Discovery;
 
@@ -19,31 +23,42 @@ internal sealed class DiscoverySetup(string[] contactPoints, RecoverKvClientOpti
 
 /// <summary>A method of Akka.Discovery. Each instance of a service is a key on a lease, whose value is its address.
 /// Thread-safe.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
 internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDiscovery
 {
     public const string Method = "recoverkv";
 
-    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15), RetryDelay = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15);
 
     private readonly ClientSource _client = system.Settings.Setup.Get<DiscoverySetup>().Value.ClientOf(system);
-    private readonly ILoggingAdapter _log = Logging.GetLogger(system, nameof(RecoverKvDiscovery));
-    private readonly CancellationTokenSource _end = new();
+
+    private PartState State => SharedClients.Of(system).StateOf("Akka discovery", _client);
+
+    public static RecoverKvDiscovery Of(ActorSystem system) =>
+        (RecoverKvDiscovery)global::Akka.Discovery.Discovery.Get(system).LoadServiceDiscovery(Method);
 
     /// <inheritdoc/>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
         using var limit = new CancellationTokenSource(resolveTimeout);
+        var state = State;
         try
         {
             var client = await _client.Current.WaitAsync(limit.Token).ConfigureAwait(false);
             var found = await client.RangeAsync(KeyRange.Prefix(PrefixOf(lookup.ServiceName)), limit.Token)
                 .ConfigureAwait(false);
+            state.Report(null);
             return new Resolved(lookup.ServiceName, found.Items.SelectMany(item => Parse(item.Text)));
         }
         catch (OperationCanceledException e)
         {
-            throw new TimeoutException($"RecoverKV did not resolve \"{lookup.ServiceName}\" in {resolveTimeout}.", e);
+            var text = $"RecoverKV did not resolve \"{lookup.ServiceName}\" in {resolveTimeout}.";
+            state.Report(text);
+            throw new TimeoutException(text, e);
+        }
+        catch (RecoverKvException e)
+        {
+            state.Report(e.Message);
+            throw;
         }
     }
 
@@ -51,13 +66,34 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
     public void Register(string service, string host, int port)
     {
         var address = FormattableString.Invariant($"{host}:{port}");
-        var running = StayRegisteredAsync(PrefixOf(service) + address, address);
-        system.RegisterOnTermination(_end.Cancel);
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterExiting, Method, async () =>
+        var end = new CancellationTokenSource();
+        var running = NewRegistration("registration", PrefixOf(service) + address, address).RunAsync(end.Token);
+        EndIn(CoordinatedShutdown.PhaseClusterExiting, () =>
         {
-            await _end.CancelAsync().ConfigureAwait(false);
+            end.Cancel();
+            return running;
+        });
+    }
+
+    public RegistrationRecipe NewRegistration(
+        string kind, string key, string value, Func<IRecoverKvClient, CancellationToken, Task<Condition>>? guard = null)
+    {
+        var log = new AkkaLog(Logging.GetLogger(system, nameof(RecoverKvDiscovery)));
+        return new(new LazyClient(_client), kind, key, Encoding.UTF8.GetBytes(value), TimeToLive, log)
+        {
+            Parts = SharedClients.Of(system).Parts,
+            Guard = guard,
+        };
+    }
+
+    /// <summary>Ends a registration in a phase of the shutdown, or else when the actor system terminates.</summary>
+    public void EndIn(string phase, Func<Task> end)
+    {
+        _ = system.WhenTerminated.ContinueWith(_ => end(), TaskScheduler.Default);
+        CoordinatedShutdown.Get(system).AddTask(phase, Method, async () =>
+        {
             // Without the cluster, the key expires.
-            await running.WaitAsync(RetryDelay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await end().WaitAsync(TimeSpan.FromSeconds(2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return Done.Instance;
         });
     }
@@ -76,30 +112,4 @@ internal sealed class RecoverKvDiscovery(ExtendedActorSystem system) : ServiceDi
         IPAddress.TryParse(host, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6
             ? new($"[{ip}]", port)
             : new(host, port, ip);
-
-    private async Task StayRegisteredAsync(string key, string address)
-    {
-        string? reported = null;
-        for (var end = _end.Token; !end.IsCancellationRequested;)
-        {
-            try
-            {
-                var client = await _client.Current.WaitAsync(end).ConfigureAwait(false);
-                var lease = await client.GrantLeaseAsync(TimeToLive, cancellationToken: end).ConfigureAwait(false);
-                await using var revoke = lease.ConfigureAwait(false);
-                await client.PutAsync(key, address, new PutOptions { Lease = lease.Id }, end).ConfigureAwait(false);
-                reported = null;
-                using var lost = CancellationTokenSource.CreateLinkedTokenSource(end, lease.Lost);
-                await client.WaitForAbsenceAsync(key, lost.Token).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is not OutOfMemoryException)
-            {
-                var reason = e is OperationCanceledException ? "Its lease was lost." : e.Message;
-                if (!end.IsCancellationRequested && reason != reported)
-                    _log.Warning("{0} is not registered, and will be retried. {1}", key, reported = reason);
-            }
-
-            await Task.Delay(RetryDelay, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
 }

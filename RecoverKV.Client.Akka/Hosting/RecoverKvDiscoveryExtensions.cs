@@ -3,7 +3,6 @@ using Akka.Discovery;
 using Akka.Hosting;
 using RecoverKV.Client.Akka.Discovery;
 using RecoverKV.Client.Connection;
-using AkkaDiscovery = Akka.Discovery.Discovery;
 
 namespace RecoverKV.Client.Akka.Hosting;
 
@@ -28,9 +27,8 @@ public static class RecoverKvDiscoveryExtensions
             throw new ArgumentException($"\"{host}\" is not a host that other processes can reach.", nameof(host));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(port);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(port, ushort.MaxValue);
-        return builder.WithRecoverKvDiscovery(contactPoints, options).WithActors((system, _) =>
-            ((RecoverKvDiscovery)AkkaDiscovery.Get(system).LoadServiceDiscovery(RecoverKvDiscovery.Method))
-                .Register(serviceName, host, port));
+        return builder.WithRecoverKvDiscovery(contactPoints, options)
+            .WithActors((system, _) => RecoverKvDiscovery.Of(system).Register(serviceName, host, port));
     }
 
     /// <summary>Looks up services through a connection string, and registers this process as an instance.</summary>

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Akka.Coordination;
 using RecoverKV.Client.Connection;
+using RecoverKV.Client.Health;
 
 namespace RecoverKV.Client.Akka.Hosting;
 
@@ -68,4 +70,22 @@ public static class RecoverKvHostingExtensions
         option.Apply(builder);
         return builder;
     }
+
+    /// <summary>Adds the health check <c>recoverkv-akka</c>. It passes while the local store actors, the leases and the
+    /// discovery work.</summary>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="failureStatus">The status of a failed check. The default is unhealthy.</param>
+    /// <param name="tags">Tags by which an endpoint can select the check.</param>
+    public static AkkaConfigurationBuilder WithRecoverKvHealthCheck(
+        this AkkaConfigurationBuilder builder, HealthStatus? failureStatus = null, IEnumerable<string>? tags = null) =>
+        builder.WithHealthCheck(
+            "recoverkv-akka",
+            async (system, _, cancellation) =>
+            {
+                var (problems, all) =
+                    await PartRegistry.CheckAsync([SharedClients.Of(system).Parts], cancellation).ConfigureAwait(false);
+                var status = problems is null ? HealthStatus.Healthy : failureStatus ?? HealthStatus.Unhealthy;
+                return new HealthCheckResult(status, problems, data: all);
+            },
+            failureStatus, tags);
 }

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Client.Akka.Coordination;
+using RecoverKV.Client.Health;
 using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client.Akka.Store;
@@ -30,6 +32,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private readonly RequestObserver? _observer;
     private readonly Func<LocalReplica?>? _local;
     private readonly StoreReads _reader;
+    private readonly PartState? _state;
     private readonly Queue<Pending> _awaitingClient = new(), _awaitingWriter = new();
     private readonly Queue<(Pending Pending, IWriter Writer, Task<WriteResult> Result)> _writes = new();
     private readonly HashSet<Pending> _reads = [];
@@ -45,6 +48,9 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     {
         (_clients, _limits, _observer, _local) = (clients(), limits, observer, local);
         _reader = new StoreReads(_clients.Deadline);
+        // A node reports on itself.
+        if (local is null)
+            _state = SharedClients.Of(Context.System).NewState($"store actor {Self.Path.Name}", _clients);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -103,6 +109,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                     pending.Request, new OutcomeUnknownException($"The outcome of the write is unknown: {stopped}")));
         }
 
+        _state?.Dispose();
         _ = _clients.DisposeAsync().AsTask();
     }
 

@@ -1,7 +1,9 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RecoverKV.Client.Extensions.Views;
+using RecoverKV.Client.Health;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -23,10 +25,13 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     private readonly TaskCompletionSource<Exception?> _firstRead = new();
     private readonly Lock _gate = new();
     private readonly LazyClient _client;
-    private readonly ILogger _logger;
+    private readonly HostLogger _logger = new("RecoverKV.Client.Configuration"), _clientLog = new(ClusterLog.Category);
+    private readonly WatchProgress _progress = new();
+    private readonly PartState _state;
     private readonly Key _prefix;
     private readonly TimeSpan? _optionalWait;
-    private int _started;
+    private int _started, _isLogging;
+    private volatile string? _failure = PartState.Starting;
 
     // The revision of the settings. A read by Load can overtake the watch.
     private long _revision;
@@ -40,9 +45,27 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             _ => source.Prefix + "/",
         };
         _optionalWait = source.Optional ? source.Connection.ConnectTimeout : null;
-        var loggers = source.LoggerFactory ?? NullLoggerFactory.Instance;
-        _logger = loggers.CreateLogger("RecoverKV.Client.Configuration");
-        _client = new LazyClient("configuration", source.Connection, loggers);
+        if (source.LoggerFactory is { } loggers) LogTo(loggers);
+        _client = ClusterLog.Connect("configuration", source.Connection, _clientLog);
+        _state = new PartState(
+            PartRegistry.Of(this), $"configuration under {LogSanitizer.Clean(_prefix.ToString(), 200)}", Problem,
+            status => ClusterLog.StateChanged(_logger, status));
+    }
+
+    /// <summary>The providers of this type in a configuration.</summary>
+    internal static IEnumerable<RecoverKvConfigurationProvider> In(IConfiguration? configuration) =>
+        ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider =>
+            provider is RecoverKvConfigurationProvider own ? [own]
+            : provider is ChainedConfigurationProvider chained ? In(chained.Configuration)
+            : []);
+
+    /// <summary>Logs there from now on, unless it has loggers.</summary>
+    internal void LogTo(ILoggerFactory loggers)
+    {
+        if (Interlocked.Exchange(ref _isLogging, 1) != 0) return;
+        _logger.Attach(loggers);
+        _clientLog.Attach(loggers);
+        _state?.Repeat();
     }
 
     /// <summary>Starts to follow the keys and waits for the first read. A later call reads them again.</summary>
@@ -72,6 +95,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     public void Dispose()
     {
         _end.Cancel();
+        _state.Dispose();
         _client.Dispose();
     }
 
@@ -89,6 +113,10 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             setting += $"{Encoding.UTF8.GetString(key[..mark]).Replace('/', ':')}/";
         return setting + Encoding.UTF8.GetString(key).Replace('/', ':');
     }
+
+    private string? Problem() => Volatile.Read(ref _revision) >= _progress.Due
+        ? null
+        : LazyClient.ProblemOf(_client) ?? _failure ?? _progress.Explain();
 
     private void ReadAgain()
     {
@@ -117,6 +145,8 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             catch (Exception e)
 #pragma warning restore CA1031
             {
+                _progress.Report(WatchOptions.NotServed);
+                _failure = LogSanitizer.Clean(e.Message, 2000);
                 _firstRead.TrySetResult(e);
                 if (e is AccessDeniedException) delay = RefusalDelay;
                 if (!end.IsCancellationRequested) ClusterLog.ConfigurationInterrupted(_logger, _prefix, e.Message);
@@ -134,11 +164,20 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         var client = await _client.PinAsync(end).ConfigureAwait(false);
         var snapshot = await client.RangeAsync(new() { Range = range }, cancellationToken: end).ConfigureAwait(false);
         var values = ValuesOf(snapshot);
+        _failure = null;
+        _progress.Report(snapshot.Revision);
         Publish(values, snapshot.Revision);
         _firstRead.TrySetResult(null);
-        var changes = client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
+        var options = new WatchOptions { FromRevision = snapshot.Revision + 1, Progress = true };
+        var changes = client.WatchAsync(range, options with { CurrentAt = _progress.Report }, end);
         await foreach (var change in changes.ConfigureAwait(false))
         {
+            if (change.Kind == WatchEventKind.Progress)
+            {
+                lock (_gate) _revision = Math.Max(_revision, change.Revision);
+                continue;
+            }
+
             if (change.Kind == WatchEventKind.Put) values[change.Key] = TextOf(change.Item.Value.Span);
             else values.Remove(change.Key);
             // The keys of one transaction change together.

@@ -25,7 +25,7 @@ public sealed class RecoverKvConfigurationSource : IConfigurationSource
     public bool Optional { get; set; }
 
     /// <summary>
-    /// Where the provider logs, or null for nowhere. Configuration is built before the application's loggers exist.
+    /// Where the provider logs. With null, it logs to the host from its start on, if that has a registered client.
     /// </summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 

@@ -1,4 +1,4 @@
-using RecoverKV.Client.Extensions.Recipes;
+using RecoverKV.Client.Recipes;
 
 namespace RecoverKV.Client.Extensions;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Coordination;
 using RecoverKV.Client.Extensions.Recipes;
+using RecoverKV.Client.Recipes;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -29,7 +30,7 @@ public static class RecoverKvRecipeExtensions
         ArgumentNullException.ThrowIfNull(client);
         ArgumentException.ThrowIfNullOrEmpty(election);
         ArgumentNullException.ThrowIfNull(work);
-        return new LeaderRecipe(client, election, work, options ?? new(), logger, timeProvider)
+        return new LeaderRecipe(client, election, work, options ?? new(), new RecipeLog(logger), timeProvider)
             .RunAsync(cancellationToken);
     }
 
@@ -52,7 +53,8 @@ public static class RecoverKvRecipeExtensions
         if (key.Length == 0) throw new ArgumentException("The key of a registration must not be empty.", nameof(key));
         ArgumentNullException.ThrowIfNull(value);
         return new RegistrationRecipe(
-                client, key.Detach(), Encoding.UTF8.GetBytes(value), options ?? new(), logger, timeProvider)
+                client, "registration", key.Detach(), Encoding.UTF8.GetBytes(value), (options ?? new()).TimeToLive,
+                new RecipeLog(logger), timeProvider)
             .RunAsync(cancellationToken);
     }
 }

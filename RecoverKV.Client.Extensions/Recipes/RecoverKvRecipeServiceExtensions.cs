@@ -48,7 +48,8 @@ public static class RecoverKvRecipeServiceExtensions
             stop));
     }
 
-    /// <summary>Keeps a key present while the host runs. Its value is JSON with the web defaults.</summary>
+    /// <summary>Keeps a key present while the host runs. A string is stored as it is, and any other value as
+    /// JSON with the web defaults.</summary>
     [RequiresUnreferencedCode(RecoverKvJsonExtensions.Reflection)]
     [RequiresDynamicCode(RecoverKvJsonExtensions.Reflection)]
     public static IServiceCollection AddRecoverKvRegistration<T>(
@@ -56,7 +57,7 @@ public static class RecoverKvRecipeServiceExtensions
         RegistrationOptions? options = null, string? clientName = null) =>
         services.AddRecoverKvRegistration(key, value, RecoverKvJsonExtensions.TypeInfo<T>(null), options, clientName);
 
-    /// <summary>Keeps a key with a JSON value present while the host runs.</summary>
+    /// <summary>Keeps a key with a JSON value, or a plain string, present while the host runs.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="key">The key.</param>
     /// <param name="value">Returns the value. It is called once, after the web server has started.</param>
@@ -71,8 +72,9 @@ public static class RecoverKvRecipeServiceExtensions
     {
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(typeInfo);
-        return services.AddRecoverKvRegistration(
-            key, provider => JsonSerializer.Serialize(value(provider), typeInfo), options, clientName);
+        var text = value as Func<IServiceProvider, string>
+            ?? (provider => JsonSerializer.Serialize(value(provider), typeInfo));
+        return services.AddRecoverKvRegistration(key, text, options, clientName);
     }
 
     // AddHostedService would keep only the first recipe.

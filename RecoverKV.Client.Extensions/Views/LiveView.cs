@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Extensions.Views;
+using RecoverKV.Client.Health;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Extensions;
@@ -13,12 +14,12 @@ namespace RecoverKV.Client.Extensions;
 public sealed class LiveView<T> : IAsyncDisposable, IDisposable
 {
     private readonly CancellationTokenSource _end = new();
+    private readonly WatchProgress _progress = new();
     private readonly ILogger _logger;
     private readonly string _name;
     private readonly Task _following;
     private volatile State _state = new(null, null);
-    private long _currentAt = WatchOptions.NotServed;
-    private string? _loggedOutage;
+    private volatile string? _failure = PartState.Starting;
 
     /// <summary>Starts to load the keys in the background.</summary>
     /// <param name="client">A client that may read the whole prefix. The view does not dispose it.</param>
@@ -33,6 +34,10 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(parse);
         (_logger, _name) = (logger ?? NullLogger.Instance, LogSanitizer.Clean(prefix.ToString(), 200));
+        var state = new PartState(
+            PartRegistry.Of(client), $"view of {_name}",
+            () => IsCurrent ? null : LazyClient.ProblemOf(client) ?? _failure ?? _progress.Explain(), Log);
+        _end.Token.UnsafeRegister(_ => state.Dispose(), null);
         // The view outlives the request that creates it, and must not keep its logging scope or activity.
         using (ExecutionContext.SuppressFlow())
             _following = Task.Run(() => FollowAsync(client, prefix, parse, timeProvider ?? TimeProvider.System));
@@ -41,9 +46,9 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
     /// <summary>The latest snapshot, or null until the first load. It stays during outages and reloads.</summary>
     public ViewSnapshot<T>? Snapshot => _state.Snapshot;
 
-    /// <summary>Whether the view has caught up, and a node sends it the changes. It can take a few seconds to notice
-    /// an outage, so this does not replace a linearizable read.</summary>
-    public bool IsCurrent => !_end.IsCancellationRequested && _state.Shows(Volatile.Read(ref _currentAt));
+    /// <summary>Whether the view has caught up, a node sends it the changes, and its parser keeps up. It can take a
+    /// few seconds to notice the opposite, so this does not replace a linearizable read.</summary>
+    public bool IsCurrent => !_end.IsCancellationRequested && _state.Shows(_progress.Due);
 
     /// <summary>Waits for the first load, without a deadline, and returns the latest snapshot.</summary>
     /// <exception cref="ObjectDisposedException">The view or its client was disposed first.</exception>
@@ -96,15 +101,12 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
 
     private async Task FollowAsync(IRecoverKvClient client, Key prefix, Func<KeyValue, T?> parse, TimeProvider time)
     {
-        var interval = TimeSpan.FromSeconds(2);
-        // In the timer's own callback, a logger that throws would end the process.
-        using var timer = time.CreateTimer(_ => Task.Run(LogOutage), null, interval, interval);
         (string, ViewSnapshot<T>?) logged = default;
         while (!_end.IsCancellationRequested)
         {
             var attempt = LoadAndWatchAsync(client, KeyRange.Prefix(prefix), new(prefix, parse, _logger), _end.Token);
             await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Volatile.Write(ref _currentAt, WatchOptions.NotServed);
+            _progress.Report(WatchOptions.NotServed);
             // Waiting callers check whether the cluster was replaced.
             Publish(Snapshot, _state.Source);
             var failure = attempt.Exception?.InnerException;
@@ -113,7 +115,7 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
             // These last until an operator acts, and each refusal is an entry in the nodes' audit log.
             var isLasting = failure is AccessDeniedException or InvalidRequestException
                 || client is RecoverKvClient { IsReplaced: true };
-            var reason = failure?.Message ?? "The watch ended.";
+            var reason = _failure = LogSanitizer.Clean(failure?.Message ?? "The watch ended.", 2000);
             var level = logged == (reason, Snapshot) ? LogLevel.Debug : isLasting ? LogLevel.Error : LogLevel.Warning;
             ClusterLog.ViewInterrupted(_logger, level, _name, reason);
             logged = (reason, Snapshot);
@@ -121,18 +123,20 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        Dispose();
         _state.HasNext.SetResult(false);
     }
 
     private async Task LoadAndWatchAsync(
         IRecoverKvClient client, KeyRange range, SnapshotBuilder<T> builder, CancellationToken end)
     {
-        if (client is LazyClient lazy) client = await lazy.PinAsync(end).ConfigureAwait(false);
+        client = await LazyClient.PinAsync(client, end).ConfigureAwait(false);
         var revision = await LoadAsync().ConfigureAwait(false);
-        Volatile.Write(ref _currentAt, revision);
+        _failure = null;
+        _progress.Report(revision);
         Publish(builder.Build(revision), client);
         ClusterLog.ViewLoaded(_logger, _name, revision);
-        var options = new WatchOptions { FromRevision = revision + 1, Progress = true, CurrentAt = SetCurrentAt };
+        var options = new WatchOptions { FromRevision = revision + 1, Progress = true, CurrentAt = _progress.Report };
         await foreach (var change in client.WatchAsync(range, options, end).ConfigureAwait(false))
         {
             if (change.Kind != WatchEventKind.Progress) builder.Apply(change.Item, change.Kind == WatchEventKind.Put);
@@ -153,22 +157,14 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    // Only the first revision after an interruption counts, or the view would be behind at each report.
-    private void SetCurrentAt(long revision) =>
-        Volatile.Write(ref _currentAt, revision == WatchOptions.NotServed ? revision : Math.Min(_currentAt, revision));
-
     private void Publish(ViewSnapshot<T>? snapshot, IRecoverKvClient? source) =>
         Interlocked.Exchange(ref _state, new(snapshot, source)).HasNext.SetResult(true);
 
-    private void LogOutage()
+    private void Log(PartStatus status)
     {
-        if (Snapshot is not { } snapshot || _end.IsCancellationRequested) return;
-        var outage = IsCurrent
-            ? null
-            : (_state.Source as RecoverKvClient)?.WhyNoNodeIsReachable ?? "It waits for a node to send the changes.";
-        if (Interlocked.Exchange(ref _loggedOutage, outage) == outage) return;
-        if (outage is null) ClusterLog.ViewCurrent(_logger, _name, snapshot.Revision);
-        else ClusterLog.ViewStale(_logger, _name, snapshot.Revision, outage);
+        var revision = Snapshot?.Revision ?? 0;
+        if (status.Problem is null) ClusterLog.ViewCurrent(_logger, _name, revision);
+        else ClusterLog.ViewStale(_logger, _name, revision, status.Problem);
     }
 
     private sealed record State(ViewSnapshot<T>? Snapshot, IRecoverKvClient? Source)

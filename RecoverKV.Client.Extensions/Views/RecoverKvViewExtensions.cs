@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -9,6 +10,7 @@ using RecoverKV.Client.Extensions;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers singleton views. They start to load with the host, and do not delay its start.</summary>
+/// <remarks>A view of strings reads each value as text, unless it is one quoted JSON string.</remarks>
 public static class RecoverKvViewExtensions
 {
     /// <summary>Registers a <see cref="LiveView{T}"/> of JSON values, with the web defaults.</summary>
@@ -24,7 +26,7 @@ public static class RecoverKvViewExtensions
         object? serviceKey = null)
     {
         ArgumentNullException.ThrowIfNull(typeInfo);
-        return services.AddRecoverKvView<T>(prefix, item => item.Json(typeInfo), clientName, serviceKey);
+        return services.AddRecoverKvView<T>(prefix, item => Parse(item, typeInfo), clientName, serviceKey);
     }
 
     /// <summary>Registers a <see cref="LiveView{T}"/> of values in any format.</summary>
@@ -48,6 +50,21 @@ public static class RecoverKvViewExtensions
                 provider.GetService<TimeProvider>()))
             .AddSingleton<IHostedService>(provider =>
                 new Starter(() => provider.GetRequiredKeyedService<LiveView<T>>(serviceKey)));
+    }
+
+    private static T? Parse<T>(KeyValue item, JsonTypeInfo<T> typeInfo)
+    {
+        if (typeof(T) != typeof(string)) return item.Json(typeInfo);
+        try
+        {
+            if (item.Text.AsSpan().TrimStart().StartsWith('"')) return item.Json(typeInfo);
+        }
+        catch (JsonException)
+        {
+            // It is text that begins with a quote.
+        }
+
+        return (T)(object)item.Text;
     }
 
     // The container disposes the view, so it stays current for the last requests of a shutdown.

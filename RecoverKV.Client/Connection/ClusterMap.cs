@@ -15,6 +15,7 @@ internal sealed class ClusterMap
     private volatile RouteTable? _table;
     private volatile bool _wanted;
     private volatile string? _replaced;
+    private volatile OtherCluster? _other;
     private long _nextPoll;
     private long _soughtIn;
 
@@ -60,7 +61,27 @@ internal sealed class ClusterMap
     /// <summary>Appends to the reason for a timeout the nodes that the client cannot connect to, and why.</summary>
     internal string Explain(string reason) => _table is { IsWaiting: true, Nodes: [{ IsThere: true } node] }
         ? $"{reason} Node {node.Node} has not joined a cluster yet."
-        : Reachability.Explain(reason, _table?.Nodes ?? []);
+        : Reachability.Explain(reason, _table?.Nodes ?? [])
+            + (_other is { } other && _table?.Sequencer is not { IsThere: true } ? $" {other.Text}" : "");
+
+    /// <summary>Notes the cluster that has responded at a member's address or a contact point. A few such addresses do
+    /// not prove that this client's cluster is gone: it may only be cut off.</summary>
+    /// <returns>What to tell the operator, if it is another cluster that was not seen before; otherwise null.</returns>
+    internal string? NoteCluster(ContactPoint at, ClusterView view)
+    {
+        if (Choosing || _table?.View is not { } own || view.Cluster == Guid.Empty) return null;
+        if (!IsOther(view, own))
+        {
+            if (_other?.At == at) _other = null;
+            return null;
+        }
+
+        if (_other?.Cluster == view.Cluster) return null;
+        var text = $"The node at {at} belongs to a different cluster (was {own.Cluster}, now {view.Cluster}). If that "
+            + "cluster was restored or rescued at new addresses, restart the application.";
+        _other = new OtherCluster(at, view.Cluster, text);
+        return _replaced is null ? text : null;
+    }
 
     /// <summary>Why a node refused the client's credentials; null if none did.</summary>
     internal Func<string?> LoginFailure { get; set; } = static () => null;
@@ -250,7 +271,7 @@ internal sealed class ClusterMap
         var before = table.View.Cluster == Guid.Empty ? "a cluster without an id" : table.View.Cluster.ToString();
         var where = string.Join(", ", strangers.Select(n => $"{n.Host}:{n.Port}"));
         return $"the nodes at {where} now belong to a different cluster "
-            + $"(was {before}, now {strangers[0].Store}); connect again with a new client.";
+            + $"(was {before}, now {strangers[0].Store}); restart the application, or connect again with a new client.";
     }
 
     private static NodeRoute Route(NodeAddress address, RouteTable? known)
@@ -262,4 +283,6 @@ internal sealed class ClusterMap
         if (address.Zone.Length > 0) route.Zone = address.Zone;
         return route;
     }
+
+    private sealed record OtherCluster(ContactPoint At, Guid Cluster, string Text);
 }

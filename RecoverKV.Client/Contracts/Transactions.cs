@@ -48,6 +48,10 @@ public sealed record Condition(
     KeyRange Range, ConditionTarget Target, Comparison Comparison, long Number = 0,
     ReadOnlyMemory<byte> Value = default)
 {
+    /// <summary>The only cluster in which it can hold; empty for any. The client applies this, and does not send
+    /// it.</summary>
+    internal Guid Cluster { get; init; }
+
     /// <summary>Creates a condition that holds if the key exists.</summary>
     public static Condition Exists(Key key) =>
         new(KeyRange.Only(key), ConditionTarget.Version, Comparison.Greater);
@@ -68,6 +72,9 @@ public sealed record Condition(
     /// </summary>
     public static Condition Unchanged(Key key, long modRevision) =>
         new(KeyRange.Only(key), ConditionTarget.ModRevision, Comparison.Equal, modRevision);
+
+    /// <summary>A condition on the same keys that never holds.</summary>
+    internal Condition Never() => new(Range, ConditionTarget.Version, Comparison.Less);
 }
 
 /// <summary>

@@ -44,8 +44,9 @@ public sealed class HeldLock : IAsyncDisposable
 
     /// <summary>
     /// A condition that is true while this client holds the lock. Add it to a transaction that must not run otherwise.
+    /// A client never finds it true in another cluster, such as one that was restored from a backup.
     /// </summary>
-    public Condition IsOwner => LockWaiter.Owns(Key, Token);
+    public Condition IsOwner => _waiter?.IsOwner ?? LockWaiter.Owns(Key, Token);
 
     /// <inheritdoc cref="Lease.IsOverdue"/>
     internal bool IsOverdue => _waiter!.Lease.IsOverdue;

@@ -30,4 +30,7 @@ public sealed record LockOptions
 
     /// <summary>Whether a lost lease is revoked only by its disposal, and not already when it is overdue.</summary>
     internal bool AwaitsDisposal { get; init; }
+
+    /// <summary>Called with the lease each time that the call has joined the queue.</summary>
+    internal Action<Lease>? Queued { get; init; }
 }

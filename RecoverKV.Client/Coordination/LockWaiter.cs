@@ -57,6 +57,7 @@ internal sealed class LockWaiter
         {
             var waiter = await JoinAsync(client, queue, name, value, options.TimeToLive, joining).ConfigureAwait(false);
             retries = true;
+            options.Queued?.Invoke(waiter.Lease);
             var ended = waiter.Lease.Ended;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, ended);
             var hasTurn = false;
@@ -105,8 +106,10 @@ internal sealed class LockWaiter
         }
     }
 
-    /// <summary>That the place is still this one's.</summary>
-    internal Condition IsOwner => Owns(Key, Token);
+    /// <summary>The condition that this is still its position. A restored cluster may have the key, but has not
+    /// granted it. The remote actor API sends conditions without their cluster.</summary>
+    internal Condition IsOwner =>
+        _client.IsReplaced ? Owns(Key, Token).Never() : Owns(Key, Token) with { Cluster = _client.ClusterId };
 
     /// <summary>The condition that a key is still the one that was created at the revision of the token.</summary>
     internal static Condition Owns(string key, long token) =>

@@ -13,7 +13,7 @@ internal sealed class ClusterEvents(ClientTelemetry telemetry, IClusterListener?
     /// <summary>A message came from a node, and <paramref name="table"/> is the view after it.</summary>
     internal void Received(NodeRoute? from, RouteTable? table)
     {
-        if (_anyLost && from is not null) Restored(from);
+        if (_anyLost && from is { IsStranger: false }) Restored(from);
         if (table?.Sequencer is { } sequencer && sequencer != _sequencer) Changed(sequencer, table.View.Epoch);
     }
 

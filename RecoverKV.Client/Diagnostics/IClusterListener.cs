@@ -15,6 +15,9 @@ internal interface IClusterListener
     /// <summary>A <see cref="ClientSource"/> connects again, because the nodes now belong to another cluster.</summary>
     void ClusterReplaced();
 
+    /// <summary>Another cluster has responded at some addresses, and the client stays with its own.</summary>
+    void OtherClusterFound(string explanation);
+
     /// <summary>The connection to a node broke or could not be made. Reported once for each outage.</summary>
     void ConnectionLost(string node, string address, string reason);
 

@@ -129,7 +129,7 @@ internal sealed class LeaseKeeper(
             var due = new List<KeptLease>();
             foreach (var lease in _kept.Values)
             {
-                if (lease.EndsAt <= now) Lose(lease);
+                if (lease.EndsAt <= now || map.Replaced is not null) Lose(lease);
                 else if (lease.NextAt <= now) due.Add(lease);
             }
 

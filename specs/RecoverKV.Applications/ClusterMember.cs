@@ -17,7 +17,7 @@ internal static class ClusterMember
 {
     private const string Loopback = "127.0.0.1";
 
-    public static async Task RunAsync(string contact, int port, string management)
+    public static async Task RunAsync(string contact, int port, string management, int required)
     {
         var nodes = contact.Split(',');
         var lease = new RecoverKvLeaseOption { Endpoints = nodes, LeaseOperationTimeout = TimeSpan.FromSeconds(20) };
@@ -29,8 +29,8 @@ internal static class ClusterMember
             .WithClustering(new() { SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease } })
             .WithRecoverKvLease(lease)
             .WithAkkaManagement(management, port + 1, Loopback, port + 1)
-            .WithClusterBootstrap("shop", requiredContactPoints: 3)
-            .WithRecoverKvDiscovery(nodes, "shop", management, port + 1));
+            .WithClusterBootstrap("shop", requiredContactPoints: required)
+            .WithRecoverKvDiscovery(nodes, "shop", management, port + 1, singleCluster: true));
         using var host = builder.Build();
         await host.StartAsync();
         var system = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();

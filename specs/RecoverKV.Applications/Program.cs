@@ -3,7 +3,8 @@ using RecoverKV.Applications;
 
 await (args switch
 {
-    ["member", var contact, var port, var management] => ClusterMember.RunAsync(contact, Number(port), management),
+    ["member", var contact, var port, var management, var required] =>
+        ClusterMember.RunAsync(contact, Number(port), management, Number(required)),
     ["locks", var contact] => Locks.RunAsync(contact),
     ["site", var contact, var port] => Site.RunAsync(contact, Number(port)),
     ["starved", var hocon, .. var tls] => Starved.RunAsync(hocon, tls),

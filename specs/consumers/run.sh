@@ -41,6 +41,7 @@ for package in "$packages"/RecoverKV.*.nupkg; do unzip -qo "$package" '*.nuspec'
 grep -h 'dependency id="RecoverKV' ./*.nuspec | none -v "version=\"\[$version\]\""
 none '<dependency ' RecoverKV.Client.nuspec
 none AspNetCore RecoverKV.Client.{Akka,Extensions,DistributedLock}.nuspec
+none Ceen RecoverKV.Client.Akka.Management.nuspec
 
 dotnet publish Native -o native -v quiet
 dotnet run --project Web -- "$port" "$work/native/Native"

@@ -19,12 +19,9 @@ internal static class FleetApp
         var self = new Identity(Guid.NewGuid().ToString("N"));
         builder.Services.AddSingleton(self);
 
-        builder.AddRecoverKv("kv");
-        builder.Services.AddHealthChecks().AddRecoverKv();
-
         // `recoverkv apply` puts settings.json below this prefix. It overrides appsettings.json, without a restart.
-        var connection = builder.Configuration.GetConnectionString("kv")!;
-        builder.Configuration.AddRecoverKv(connection, prefix: "fleet/settings/", optional: true);
+        builder.AddRecoverKv("kv", settings: "fleet/settings/", optional: true);
+        builder.Services.AddHealthChecks().AddRecoverKv();
         builder.Services.Configure<SiteOptions>(builder.Configuration.GetSection("Site"));
         builder.Services.AddFeatureManagement();
 

@@ -29,6 +29,16 @@ internal sealed class Application : IDisposable
         _exited = _process.WaitForExitAsync();
     }
 
+    public async Task SignalAsync(string signal)
+    {
+        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {_process.Id}"]);
+        await kill.WaitForExitAsync();
+    }
+
+    public bool Has(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
+
+    public void Kill() => _process.Kill();
+
     public void Send(string line) => _process.StandardInput.WriteLine(line);
 
     /// <summary>The rest of each line of output that begins with a text.</summary>

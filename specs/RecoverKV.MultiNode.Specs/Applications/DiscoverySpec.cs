@@ -38,9 +38,10 @@ public sealed class DiscoverySpec
         await Poll.UntilAsync(() => first.Lines("members 2").Length > formed && second.Lines("members")[^1] == "2");
         Assert.Single((await client.RangeAsync(KeyRange.Prefix("akka/leases/"))).Items);
         await Poll.UntilAsync(async () => (await client.RangeAsync(Shop)).Items.Count == 2);
+        await Poll.UntilAsync(async () => (await client.RangeAsync(KeyRange.Prefix("akka/clusters/"))).Count == 2);
         Assert.Empty(first.Lines("terminated").Concat(second.Lines("terminated")));
 
-        Application Start(string management) => new("member", up.Contact, $"{Ports.Next(2)}", management);
+        Application Start(string management) => new("member", up.Contact, $"{Ports.Next(2)}", management, "3");
     }
 
     [Fact]

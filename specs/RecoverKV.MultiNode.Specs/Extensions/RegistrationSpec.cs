@@ -45,11 +45,13 @@ public sealed class RegistrationSpec
         await node.CrashAsync();
         await _log.ExpectAsync("Warning ConnectionLost", $"n1 at {node.Endpoint}");
         await HealthAsync(host, HealthStatus.Unhealthy);
-
-        // The node returns as a new cluster, which a client from ConnectAsync would refuse for good.
-        Directory.Delete(node.Data, recursive: true);
         await cluster.StartAsync(node);
         await _log.ExpectAsync("Information ConnectionRestored", "n1");
+
+        // The node returns as a new cluster, which a client from ConnectAsync would refuse for good.
+        await node.CrashAsync();
+        Directory.Delete(node.Data, recursive: true);
+        await cluster.StartAsync(node);
         await HealthAsync(host, HealthStatus.Healthy);
         await _log.ExpectAsync("Warning ClusterReplaced");
         Assert.False((await client.GetAsync("k")).Exists);

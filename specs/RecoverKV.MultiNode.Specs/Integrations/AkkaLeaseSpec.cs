@@ -42,6 +42,18 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
         await AssertNoLossSoFarAsync(first, store);
     }
 
+    // The split-brain resolver asks for its lease only in a partition.
+    [Fact]
+    public async Task A_lease_that_nobody_has_asked_for_reports_that_it_cannot_connect()
+    {
+        var system = StartSystem(ConfigOf($"127.0.0.1:{Ports.Next()}"));
+        system.EventStream.Subscribe(TestActor, typeof(Akka.Event.Warning));
+
+        LeaseProvider.Get(system).GetLease("jobs", RecoverKvLease.ConfigPath, "ann");
+
+        await FishForMessageAsync<Akka.Event.Warning>(line => $"{line.Message}".Contains("lease has not been working"));
+    }
+
     [Fact]
     public async Task Of_owners_that_ask_at_once_exactly_one_wins()
     {

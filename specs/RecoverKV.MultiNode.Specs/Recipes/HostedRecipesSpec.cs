@@ -77,6 +77,21 @@ public sealed class HostedRecipesSpec(ITestOutputHelper output)
         Assert.Equal(KeyValuePair.Create("port", 80), view.Snapshot!.Items["a"]);
     }
 
+    [Fact]
+    public async Task A_view_of_strings_reads_registered_strings_and_JSON_strings()
+    {
+        await using var cluster = await RecoverKvTestCluster.StartAsync(1);
+        await cluster.Client.PutJsonAsync("up/c", "say \"c\"");
+        using var host = await StartAsync(services => services.AddRecoverKv(cluster.Endpoints)
+            .AddRecoverKvRegistration("up/a", _ => "web1").AddRecoverKvRegistration<string>("up/b", _ => "null")
+            .AddRecoverKvView<string>("up/"));
+        var view = host.Services.GetRequiredService<LiveView<string>>();
+
+        await Poll.UntilAsync(() => view.Snapshot?.Items.Count == 3);
+        Assert.Equal(["web1", "null", "say \"c\""], view.Snapshot!.Items.Values);
+        Assert.Equal("null", (await cluster.Client.GetAsync("up/b")).Text);
+    }
+
     private Task<IHost> StartAsync(Action<IServiceCollection> configure) => new HostBuilder()
         .ConfigureServices(services => configure(services.AddSingleton<ILoggerFactory>(_log))).StartAsync();
 

@@ -68,6 +68,21 @@ public sealed class RunWhileLeaderSpec : OutageStory
     }
 
     [Fact]
+    public async Task An_outage_is_reported_when_the_work_has_ended_before_its_lease()
+    {
+        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = RunAsync(Hour, _ => finish.Task);
+        await Poll.UntilAsync(() => !_terms.IsEmpty);
+
+        BeginOutage();
+        finish.SetResult();
+        await Log.ExpectAsync("Warning PartNotWorking", "campaign e");
+        EndOutage();
+
+        await Log.ExpectAsync("Information PartWorking", "campaign e");
+    }
+
+    [Fact]
     public async Task A_lost_leadership_is_not_revoked_while_its_work_runs()
     {
         var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -103,7 +103,8 @@ public sealed class ClusterMapSpec
 
         var refused = PipelineHarness.Failed<NotDoneException>(sent[0]);
         Assert.EndsWith(
-            $"now belong to a different cluster (was {own}, now {other}); connect again with a new client.",
+            $"now belong to a different cluster (was {own}, now {other}); restart the application, or connect again "
+            + "with a new client.",
             refused.Message, StringComparison.Ordinal);
         foreach (var write in sent.Skip(1)) PipelineHarness.Failed<OutcomeUnknownException>(write);
         PipelineHarness.Failed<NotDoneException>(waiting);

@@ -1,7 +1,7 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Coordination;
 
-namespace RecoverKV.Client.Extensions;
+namespace RecoverKV.Client;
 
 // The members of IRecoverKvClient. Each one forwards to the connected client.
 internal sealed partial class LazyClient

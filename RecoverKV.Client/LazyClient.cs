@@ -1,36 +1,28 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Threading;
 
-namespace RecoverKV.Client.Extensions;
+namespace RecoverKV.Client;
 
 /// <summary>
 /// A client that exists before its cluster is reachable. It connects in the background, and calls wait for that. It
 /// connects again if another cluster takes over the addresses. Thread-safe.
 /// </summary>
-internal sealed partial class LazyClient : IRecoverKvClient, IConnectingClient, IAsyncDisposable, IDisposable
+/// <param name="source">Provides the client, and is disposed with this one.</param>
+internal sealed partial class LazyClient(ClientSource source)
+    : IRecoverKvClient, IConnectingClient, IAsyncDisposable, IDisposable
 {
-    private readonly ClientSource _source;
+    private readonly ClientSource _source = source;
     private readonly EventLoopTime _time = new(new EventLoop());
-    private readonly string _endpoints;
     private int _disposed;
 
-    /// <exception cref="ArgumentException">An option is invalid.</exception>
-    internal LazyClient(string name, RecoverKvOptions options, ILoggerFactory loggers)
-    {
-        var (endpoints, resolved) = options.Resolve();
-        _endpoints = string.Join(", ", endpoints);
-        var log = new ClusterLog(loggers.CreateLogger("RecoverKV.Client"), name, _endpoints);
-        // The client outlives the request that first resolves it, and must not keep its logging scope or activity.
-        using (ExecutionContext.SuppressFlow())
-            _source = new ClientSource(endpoints, resolved with { Listener = log }, followsNewCluster: true);
-    }
+    /// <summary>Why the calls of any client cannot succeed now; null if no reason is known.</summary>
+    internal static string? ProblemOf(IRecoverKvClient? client) =>
+        client is LazyClient lazy ? lazy._source.Problem : (client as RecoverKvClient)?.Problem;
 
-    /// <summary>Why the client has no connection to any node, or null if it has one or the cause is unknown.</summary>
-    internal string? Failure => _source.Current is { IsCompletedSuccessfully: true } connected
-        ? connected.Result.WhyNoNodeIsReachable
-        : _source.LastFailure ?? $"No node has answered at {_endpoints} yet.";
+    /// <summary>Any client as one that stays with its present cluster, if it can be.</summary>
+    internal static async Task<IRecoverKvClient> PinAsync(IRecoverKvClient client, CancellationToken cancellation) =>
+        client is LazyClient lazy ? await lazy.PinAsync(cancellation).ConfigureAwait(false) : client;
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _disposed, 1) == 0 ? _source.DisposeAsync() : default;
 
@@ -93,7 +85,7 @@ internal sealed partial class LazyClient : IRecoverKvClient, IConnectingClient, 
         {
             throw new NotDoneException(string.Create(
                 CultureInfo.InvariantCulture,
-                $"The client did not connect within {_source.Deadline.TotalSeconds:0.###} s. {Failure}"));
+                $"The client did not connect within {_source.Deadline.TotalSeconds:0.###} s. {_source.Problem}"));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
