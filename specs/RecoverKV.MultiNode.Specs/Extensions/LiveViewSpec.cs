@@ -219,11 +219,13 @@ public sealed class LiveViewSpec(OneNode node) : IClassFixture<OneNode>, IDispos
             var failure = Assert.Throws<InvalidOperationException>(() => services.AddRecoverKvView<string>("two/"));
             Assert.Contains("serviceKey", failure.Message);
             services.AddRecoverKvView<string>("two/", "kv", serviceKey: 2);
+            services.AddRecoverKvView<int[]>("two/", "kv");
         });
 
-        await Poll.UntilAsync(() => _log.Count("Information ViewLoaded") == 2);
+        await Poll.UntilAsync(() => _log.Count("Information ViewLoaded") == 3);
         Assert.Equal("k=x", Text(host.Services.GetRequiredService<LiveView<string>>().Snapshot!));
-        Assert.Single(host.Services.GetRequiredKeyedService<LiveView<string>>(2).Snapshot!.Errors);
+        Assert.Equal("k=null", Text(host.Services.GetRequiredKeyedService<LiveView<string>>(2).Snapshot!));
+        Assert.Single(host.Services.GetRequiredService<LiveView<int[]>>().Snapshot!.Errors);
     }
 
     private static int Parse(KeyValue item) => int.Parse(item.Text, CultureInfo.InvariantCulture);
