@@ -170,9 +170,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
                 typeof(ThisActorSystemQuarantinedEvent));
-            var gateway = system.ActorOf(GatewayActor.PropsFor(settings), GatewayActor.Name);
-            var supervisor = system.ActorOf(
-                ReplicaActor.PropsFor(settings, folder, owner, gateway), "node");
+            var router = new RequestRouter(settings, system);
+            var gateway = router.Gateway;
+            var supervisor = system.ActorOf(ReplicaActor.PropsFor(settings, folder, owner, router), "node");
             context.Open(gateway);
             // A node that answers nobody must not look like one that runs.
             system.ActorOf(Props.Create(() => new Watch(owner, gateway, supervisor)), "watch");

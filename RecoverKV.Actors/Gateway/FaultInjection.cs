@@ -11,19 +11,19 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Gateway;
 
 /// <summary>Checks and carries out the requests to stop or partition a node. A crash needs no replica.</summary>
-internal sealed class FaultInjection(NodeSettings settings, GatewayRoutes routes, ActorSystem system)
+internal sealed class FaultInjection(NodeSettings settings, RequestRouter router, ActorSystem system)
 {
     public void Handle(IClientMessage request, string? secret, IActorRef sender)
     {
         if (Check(request, secret, sender) is { } why) sender.Tell(request.Refusal(why));
         else if (request is StopNode { Clean: false }) NodeHost.Of(system).Crash();
-        else if (routes.Replica is null) sender.Tell(request.Refusal(routes.OutOfService));
+        else if (router.Replica is null) sender.Tell(request.Refusal(router.OutOfService));
         else if (request is StopNode stop)
         {
-            routes.Replica.Tell(ReplicaActor.Leave.Instance);
+            router.Replica.Tell(ReplicaActor.Leave.Instance);
             sender.Tell(new AdminReply(stop.Id, true));
         }
-        else routes.Replica.Tell(request, sender);
+        else router.Replica.Tell(request, sender);
     }
 
     // It needs the setting and the role root, or else the chaos secret. The gRPC endpoint has the secret for its
@@ -37,7 +37,7 @@ internal sealed class FaultInjection(NodeSettings settings, GatewayRoutes routes
         if (hasSecret && principal.Kind != PrincipalKind.GrpcEndpoint) return null;
         if (!hasSecret && !settings.Chaos)
             return RequestRefusal.Denied("fault injection is disabled on this node (recoverkv.chaos = off)");
-        if (!hasSecret && !access.IsLoaded) return routes.OutOfService;
+        if (!hasSecret && !access.IsLoaded) return router.OutOfService;
         var denial = new AccessRules(access.State, principal).Check(request.Needs(), request.ActionText());
         if (denial is not null)
             access.Audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);

@@ -7,7 +7,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Gateway;
 
 /// <summary>Passes the pool its commands, and refuses the membership changes that conflict with it.</summary>
-internal sealed class PoolGate(NodeHost host, GatewayRoutes routes, ActorSystem system)
+internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem system)
 {
     public const string PlacedByPool =
         "the pool places the replicas of a key space; its administrator can use `recoverkv space move`";
@@ -29,6 +29,6 @@ internal sealed class PoolGate(NodeHost host, GatewayRoutes routes, ActorSystem 
             return change.Refusal(RequestRefusal.Denied(PlacedByPool));
         // The replica denies other clients.
         var isRoot = new AccessRules(NodeAccess.Of(system).State, principal).Check(Requirement.Root, "") is null;
-        return isRoot && routes.Sequencer is not null ? host.Spaces?.Check(change) : null;
+        return isRoot && router.Sequencer is not null ? host.Spaces?.Check(change) : null;
     }
 }

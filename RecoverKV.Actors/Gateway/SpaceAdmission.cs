@@ -9,14 +9,15 @@ namespace RecoverKV.Actors.Gateway;
 /// <summary>
 /// Admits the reads and writes of a key space. They pass at once, unless it has a rate limit or several users compete.
 /// Then a <see cref="FairQueue{T}"/> releases a little at a time, and the replica works in between, so that a backlog
-/// builds up here and not in a mailbox. Clients retry what it refuses. Used by the gateway only.
+/// builds up here and not in a mailbox. Clients retry what it refuses. Not thread-safe.
 /// </summary>
 /// <param name="space">Has the limits.</param>
 /// <param name="maxBytes">About the most bytes that wait.</param>
-/// <param name="gateway">The gateway's context.</param>
+/// <param name="system">The gateway's actor system.</param>
+/// <param name="gateway">Receives each <see cref="Turn"/>.</param>
 /// <param name="serve">Takes an admitted request with its sender.</param>
 internal sealed class SpaceAdmission(
-    ISpaceHost space, long maxBytes, IActorContext gateway, Action<IClientMessage, IActorRef> serve)
+    ISpaceHost space, long maxBytes, ActorSystem system, IActorRef gateway, Action<IClientMessage, IActorRef> serve)
 {
     private const int UnitsPerTurn = 256, SharedForMilliseconds = 60_000;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
@@ -90,7 +91,7 @@ internal sealed class SpaceAdmission(
         if (units >= UnitsPerTurn) RequestTurn();
         if (_queue.IsEmpty || _isTurnDue || _isTimerSet) return;
         _isTimerSet = true;
-        gateway.System.Scheduler.ScheduleTellOnce(Pause, gateway.Self, new Turn(IsTimer: true), ActorRefs.NoSender);
+        system.Scheduler.ScheduleTellOnce(Pause, gateway, new Turn(IsTimer: true), ActorRefs.NoSender);
     }
 
     // A whole batch could take several seconds' worth of a limit, and so keep the other users waiting.
@@ -131,6 +132,6 @@ internal sealed class SpaceAdmission(
     {
         if (_isTurnDue || _queue.IsEmpty) return;
         _isTurnDue = true;
-        Strands.TellAfterWaitingWork(gateway.System, gateway.Self, new Turn(IsTimer: false));
+        Strands.TellAfterWaitingWork(system, gateway, new Turn(IsTimer: false));
     }
 }

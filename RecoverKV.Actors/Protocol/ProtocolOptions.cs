@@ -216,10 +216,6 @@ public sealed record ProtocolOptions
     /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
     internal int DeletesPerStep { get; init; } = 512;
 
-    /// <summary>R4: whether a tick also takes a step, for a host that ignores <see cref="Effect.ApplyMore"/>. On a busy
-    /// CPU that makes ticks pile up in front of the heartbeats.</summary>
-    internal bool StepsOnTick { get; init; } = true;
-
     /// <summary>R15: whether the host finds the peers by itself, so that the roster's addresses only guide clients and
     /// a wrong one cuts no node off.</summary>
     internal bool HostFindsPeers { get; init; }
@@ -229,9 +225,11 @@ public sealed record ProtocolOptions
     /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
     internal int IdleRoundsPerSlice { get; init; } = 1;
 
-    /// <summary>Whether the core runs the <see cref="Sequencer"/> itself. Otherwise the host runs it, and carries
-    /// <see cref="Effect.ToSequencer"/> and <see cref="Effect.ToReplica"/> between the two.</summary>
-    internal bool EmbedsSequencer { get; init; } = true;
+    /// <summary>For hosts of the public API, which cannot see the internal effects: the core runs the
+    /// <see cref="Sequencer"/> itself, and continues a long deletion on each tick. A node turns this off, because on a
+    /// busy CPU such ticks pile up in front of the heartbeats. It carries out <see cref="Effect.ToSequencer"/>,
+    /// <see cref="Effect.ToReplica"/> and <see cref="Effect.ApplyMore"/>.</summary>
+    internal bool IsSelfContained { get; init; } = true;
 
     /// <summary>The limits of requests.</summary>
     internal RequestLimits RequestLimits => new(MaxRequestBytes, MaxKeyBytes, MaxValueBytes, MaxTransactionOperations);

@@ -9,12 +9,12 @@ namespace RecoverKV.Actors.Protocol;
 /// <summary>
 /// One replica, as a deterministic state machine that follows the rules of docs/internals/protocol.md. The methods are
 /// its inputs, and each leaves what must be done in <see cref="Effects"/>. The host carries the effects out in order,
-/// clears the list, and reports journal events that have reached the disk with <see cref="Persisted"/>. There is no
-/// clock, randomness or I/O, so the same inputs give the same effects. Not thread-safe.
+/// clears the list, and reports journal events that have reached the disk with <see cref="Persisted"/>. It reads no
+/// clock and does no I/O, so the same inputs give the same effects. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>This class is a facade. The rules are in the parts that <see cref="ReplicaParts"/> lists, and the leader's
-/// half of the protocol is the <see cref="Sequencer"/>. A node and the simulator run the sequencer separately. By
+/// half of the protocol is the <see cref="Sequencer"/>. A node and the specs run the sequencer separately. By
 /// default the core runs it itself, so that it is a complete member of a cluster.</para>
 /// <para>The <c>now</c> of each input is the local monotonic clock, with any origin.</para>
 /// </remarks>
@@ -46,7 +46,7 @@ public sealed partial class ReplicaCore
             state, options.AnswerBytes, (options.HistoryTime, options.HistoryBytes),
             (caller, answer) => context.Emit(new Effect.AnswerWatch(caller, answer)),
             () => _parts!.Leadership.HasSequencer ? context.Now : null, options.WatchBytes);
-        _embedded = options.EmbedsSequencer ? new EmbeddedSequencer(context) : null;
+        _embedded = options.IsSelfContained ? new EmbeddedSequencer(context) : null;
         _parts = new ReplicaParts(
             context, from, _machine,
             _embedded is not null ? _embedded.Receive : message => context.Emit(new Effect.ToSequencer(message)));
@@ -141,7 +141,7 @@ public sealed partial class ReplicaCore
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
         _parts.Uplink.Tick();
-        if (Options.StepsOnTick) _parts.Applier.Step();
+        if (Options.IsSelfContained) _parts.Applier.Step();
         _parts.Quota.Tick();
         _parts.Leadership.ReportStatus();
         _embedded?.Tick();

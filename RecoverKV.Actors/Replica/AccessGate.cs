@@ -14,12 +14,13 @@ namespace RecoverKV.Actors.Replica;
 /// by one actor.
 /// </summary>
 /// <param name="core">The replica.</param>
-/// <param name="audit">The node's audit log.</param>
+/// <param name="access">The node's users and audit log.</param>
 /// <param name="context">The replica's actor.</param>
 /// <param name="view">The replica's view, for redirects.</param>
-internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext context, Func<ClusterView> view)
+internal sealed class AccessGate(ReplicaCore core, NodeAccess access, IActorContext context, Func<ClusterView> view)
 {
     private readonly LinkedList<(Deferred Call, IActorRef Sender)> _waiting = [];
+    private (Epoch Epoch, long Round) _heartbeat;
 
     /// <summary>A request that has waited, and what it waits for.</summary>
     public sealed record Deferred(IClientMessage Request, ReadPoint WaitsFor);
@@ -46,7 +47,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
             var reply = serves
                 ? AccessQueries.Answer(state, principal, query)
                 : (AccessReply)query.Refusal(RequestRefusal.NotAlive, view())!;
-            audit.Replied(principal, IConnection.OriginOf(sender), reply.Error, reply.Text);
+            access.Audit.Replied(principal, IConnection.OriginOf(sender), reply.Error, reply.Text);
             sender.Tell(reply);
             return false;
         }
@@ -63,7 +64,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
             return true;
         }
 
-        audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
+        access.Audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
         if (request.Refusal(denial.AsRefusal(), view()) is { } refusal) sender.Tell(refusal);
         return false;
     }
@@ -71,6 +72,12 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
     /// <summary>The replica has handled an input. The requests whose wait is over come again, in order.</summary>
     public void Advance(TimeSpan now)
     {
+        if (core.LastHeartbeat != _heartbeat)
+        {
+            _heartbeat = core.LastHeartbeat;
+            access.Heartbeats.Record(core.Cluster, _heartbeat.Epoch.Value, _heartbeat.Round);
+        }
+
         while (_waiting.First is { Value: var (call, sender) } first)
         {
             var point = core.AwaitAccessChanges(now, call.WaitsFor);
@@ -81,10 +88,17 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         }
     }
 
+    /// <inheritdoc cref="Effect.Administered"/>
+    public void Administered(WriteRequest request)
+    {
+        access.State = core.State.Access;
+        access.Audit.Applied(request);
+    }
+
     /// <summary>The host has served a request of the current sender.</summary>
     public void Served(IClientMessage request)
     {
         if (core.State.Access.IsEnabled && request.Needs() is Requirement.Root or Requirement.Backup)
-            audit.Administered(IConnection.PrincipalOf(context.Sender), request.ActionText());
+            access.Audit.Administered(IConnection.PrincipalOf(context.Sender), request.ActionText());
     }
 }

@@ -1,286 +1,237 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Akka.Event;
 using Akka.Persistence;
-using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
-using RecoverKV.Actors.State;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Actors.Storage.HistoryFiles;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Actors.Timers;
-using RecoverKV.Client.Contracts;
+using static RecoverKV.Actors.Replica.ReplicaContext;
 
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// The host of a <see cref="ReplicaCore"/>: feeds it inputs, journals its facts through Akka.Persistence, carries out
-/// its effects. Facts are persisted without waiting for them: one request to the journal is under way, what comes
-/// meanwhile makes the next, and reads never wait for the disk. A failed or rejected write stops the actor; its
-/// supervisor starts it anew from what the disk has. While the node leads, a <see cref="SequencerActor"/> is its child.
+/// Hosts a <see cref="ReplicaCore"/>. It replays the journal, passes each message to the core, persists the core's
+/// events, and carries out its effects. If a journal write fails, the actor stops, and its supervisor restarts it from
+/// disk. While the node leads, a <see cref="SequencerActor"/> is its child.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "An actor ends in PostStop.")]
-internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
+internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 {
-    /// <summary>Where messages for it go on every node: to its supervisor, which passes them on. Akka.Remote remembers
-    /// the actor that it once found at a path, so that one which is started anew would never hear of its peers again.
-    /// </summary>
+    /// <summary>The path of its supervisor, which forwards all messages. Peers cannot address the replica itself,
+    /// because Akka.Remote caches the actor that it finds at a path, and would miss a restarted one.</summary>
     public const string Path = "/user/node";
 
-    private static readonly TimeSpan StoreRetry = TimeSpan.FromSeconds(10);
-
-    private readonly NodeSettings _settings;
-    private readonly INodeOwner _owner;
-    private readonly IActorRef _gateway;
-    private readonly DataFolder _folder;
-    private readonly ProtocolOptions _options;
-    private readonly IActorRef _storeWriter;
-
-    // Another one, before the first fact, if there is a checkpoint.
-    private ReplicaCore _core;
-    private readonly CheckpointSettings _checkpoint;
-
-    // Only during recovery, because it keeps the checkpoint's head in memory.
-    private JournalReplay? _replay;
-
-    // These exist from the end of the recovery, before which no command is handled.
-    private Checkpointer _checkpoints = null!;
-    private DiskSpaceMonitor _room = null!;
-    private DiskReads _reads = null!;
-    private StateReceiver _receiver = null!;
-    private NodeReport _report = null!;
-    private ReplicaTicks _ticks = null!;
-    private AccessGate _gate = null!;
-    private TransactionQueries _transactions = null!;
-    private RecoveryLog _recovery = null!;
-    private HistoryRequests _historyRequests = null!;
-    private ArchiveFeed? _archive;
-
-    private readonly NodeAccess _access = NodeAccess.Of(Context.System);
-    private readonly NodeHost _host = NodeHost.Of(Context.System);
-    private readonly ClockWatch _clocks = new(TimeProvider.System, ClockWatch.SinceBoot);
     private readonly CancellationTokenSource _stopped = new();
-    private readonly ClientLoad _load = new();
-    private readonly FrontInbox _inbox = new(Context.System, Context.Self);
-    private readonly Dictionary<NodeId, PeerFront> _fronts = [];
-    private readonly Callers _callers;
-    private readonly PeerLinks _links;
-    private readonly SequencerLink _sequencer;
-    private readonly MemberId _self;
-    private TimeSpan _storeRetryAt = TimeSpan.MinValue;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ReplicaContext _context;
+    private readonly List<Fact> _events = [];
+    private readonly Action<Fact> _onPersisted;
 
-    /// <summary>R8: leave in good order; the owner is told when it is done.</summary>
+    // The first exists until recovery ends, and the second from then on.
+    private JournalReplay? _replay;
+    private RunningReplica? _replica;
+
+    public ReplicaActor(NodeSettings settings, DataFolder folder, INodeOwner owner, RequestRouter router)
+    {
+        _context = new(Context, settings.WithLimits(folder.HasSmallLimits), folder, owner, router, _stopped.Token);
+        (_replay, _onPersisted) = (new JournalReplay(_context), OnPersisted);
+    }
+
+    /// <summary>R8: leave the cluster gracefully, and notify the owner when that is done.</summary>
     public sealed class Leave
     {
-        /// <summary>The only one.</summary>
         public static readonly Leave Instance = new();
     }
 
-    /// <summary>Told to the gateway when the replica takes messages.</summary>
-    public sealed record Ready(IActorRef Replica);
-
-    /// <summary>Asks for an <see cref="Inspection"/>; for specs, from within the process only.</summary>
+    /// <summary>For specs in this process: asks for an <see cref="Inspection"/>.</summary>
     public sealed class Inspect
     {
-        /// <summary>The only one.</summary>
         public static readonly Inspect Instance = new();
     }
 
-    /// <summary>How many entries peers have sent to this replica since it started, to fill its gaps (R6), and
-    /// whether its timer has slowed down or its view rests.</summary>
+    /// <summary>How many entries the replica has fetched for its gaps (R6), whether its timer has slowed down, and
+    /// whether its view rests.</summary>
     public sealed record Inspection(long FetchedUids, bool IsIdle, bool IsResting);
 
-    /// <summary>Made by <see cref="PropsFor"/>.</summary>
-    public ReplicaActor(
-        NodeSettings settings, DataFolder folder, INodeOwner owner, IActorRef gateway)
-    {
-        _settings = settings = settings.WithLimits(folder.HasSmallLimits);
-        _owner = owner;
-        _gateway = gateway;
-        _folder = folder;
-        _self = folder.Member;
-        PersistenceId = Identity.PersistenceIdOf(_self);
-        var run = Random.Shared.NextInt64(1, long.MaxValue);
-        var options = settings.ProtocolOptions(_self.Incarnation, run, (ulong)Random.Shared.NextInt64());
-        var share = DiskQuota.ShareOf(folder.Path, settings.Quota.Disk);
-        _checkpoint = settings.Checkpoint with { Bytes = Math.Min(settings.Checkpoint.Bytes, share) };
-        var storage = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
-        _options = options with
-        {
-            LogBytesKept = Math.Min(options.LogBytesKept, share),
-            HistoryBytes = Math.Min(options.HistoryBytes, share),
-            LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
-            WallClock = static () => uint.CreateSaturating(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
-            StepsOnTick = false,
-            EmbedsSequencer = false,
-            Campaigns = _host.Runtime.Campaigns,
-            Liveness = _host.Runtime.Liveness,
-            IsDelivering = (_host.Runtime.Arrivals ?? ListenerContext.Of(Context.System)?.Arrivals) is { } arrivals
-                ? arrivals.IsDelivering
-                : null,
-            SlowUplink = storage.SlowUplink,
-            Cluster = folder.Cluster,
-            NewCluster = Guid.NewGuid(),
-            IsSuccessor = folder.IsSuccessor,
-        };
-        (_core, _replay) = (new ReplicaCore(_options), new JournalReplay(folder));
-        _storeWriter = Context.ActorOf(
-            Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId, storage))
-                .WithDispatcher(AkkaConfig.StoreDispatcher),
-            "store");
-        _callers = new Callers(_core.Options.AnswerBytes, _access.Audit);
-        _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
-        _sequencer = new SequencerLink(Context, settings, _options, gateway, _links, () => ViewFor(0));
-    }
+    public override string PersistenceId => _context.Folder.PersistenceId;
 
-    /// <inheritdoc/>
-    public override string PersistenceId { get; }
-
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // Its first use follows the checkpoint, and precedes the replay.
-    private DiskHistory History => field ??= new DiskHistory(
-        _core.State, _folder, _settings,
-        _host.Space.HistoryDisk ?? new HistoryDisk(_folder.Path, _settings.Quota.Sharers), TimeProvider.System, _log,
-        _stopped.Token);
-
-    // Monotonic, of the machine, so that it goes on while the process is stopped.
-    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
-
-    /// <summary>The replica under its supervisor, which starts it anew after a pause when its journal fails
-    /// it.</summary>
-    public static Props PropsFor(
-        NodeSettings settings, DataFolder folder, INodeOwner owner, IActorRef gateway) =>
+    /// <summary>The replica under its supervisor. After an exception the state in memory cannot be trusted, so the
+    /// supervisor stops the replica, pauses, and starts it from disk.</summary>
+    public static Props PropsFor(NodeSettings settings, DataFolder folder, INodeOwner owner, RequestRouter router) =>
         Akka.Pattern.BackoffSupervisor.Props(
             Akka.Pattern.Backoff.OnStop(
-                    Props.Create(() => new ReplicaActor(settings, folder, owner, gateway)),
+                    Props.Create(() => new ReplicaActor(settings, folder, owner, router)),
                     "replica", TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(10), 0.2, -1)
-                // An exception means that the state can no longer be trusted: from the disk again, after the pause.
                 .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop))
                 .WithAutoReset(TimeSpan.FromSeconds(30)));
 
-    /// <inheritdoc/>
-    protected override SupervisorStrategy SupervisorStrategy() => SequencerLink.Supervision;
-
-    /// <inheritdoc/>
+    // 1. Replay the journal.
     protected override void OnRecover(object message)
     {
+        if (_replay is not { } replay) return;
         switch (message)
         {
-            case SnapshotOffer { Snapshot: RestoredReplica restored }:
-                _core = new ReplicaCore(_options, restored.Base, restored.State);
-                _replay!.Loaded(restored);
+            case SnapshotOffer { Snapshot: RestoredReplica checkpoint }:
+                replay.Load(checkpoint);
                 break;
-            case Fact fact:
-                _replay!.Replayed(LastSequenceNr);
-                var history = History;
-                _core.Replay(fact);
-                history.Drain();
-                ReportMemory();
+            case Fact journalEvent:
+                replay.Apply(journalEvent, LastSequenceNr);
                 break;
-            case RecoveryCompleted when _replay!.Complete(LastSequenceNr, _core.FactCount) is { } damage:
+            case RecoveryCompleted when replay.Complete(LastSequenceNr) is { } damage:
                 OnRecoveryFailure(damage);
                 break;
             case RecoveryCompleted:
-                Start(_replay.Restored, _replay.Events, _replay.LostTail());
-                _replay = null;
+                (_replica, _replay) = (new RunningReplica(_context, replay, Journal, Timers), null);
+                _replica.Start(replay);
+                CarryOut(_replica);
+                _context.Router.Gateway.Tell(new GatewayActor.UseReplica(Self));
                 break;
         }
     }
 
-    private void Start(RestoredReplica? restored, long events, string? lostTail)
+    // 2. Pass a message to the core.
+    protected override void OnCommand(object message)
     {
-        _report = new NodeReport(
-            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host,
-            History);
-        _checkpoints = new Checkpointer(
-            _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
-            restored?.Keys ?? 0)
+        // After a failed recovery, the node is about to stop.
+        if (_replica is not { Core: var core } replica) return;
+        replica.CheckClock();
+        if (replica.MustRestartFor(message))
         {
-            RewriteJournal = from => Journal.Tell(new ReplicaJournal.Rewrite(PersistenceId, from)),
-            SyncHistory = History.Sync,
-        };
-        var metrics = NodeMetrics.Of(Context.System);
-        _ = new DiskScanner(_folder, _settings.ScanInterval, _storeWriter, Journal, metrics, _log)
-            .RunAsync(_stopped.Token);
-        var quota = _settings.Quota;
-        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers)
-        {
-            Shared = _host.Space.Volume,
-            History = History.Disk,
-        };
-        _historyRequests = new HistoryRequests(_core, History, Self, Answer, _stopped.Token);
-        _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, _host.Runtime, Self, _log);
-        _reads = new DiskReads(_core, _folder, Self, _gateway, _load, _log);
-        _receiver = new StateReceiver(_core, _storeWriter, _load);
-        _ticks = new ReplicaTicks(_core, Timers, _host.Runtime.Tick, Now);
-        _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
-        _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
-        if (_settings.Archive is not null) _archive = new ArchiveFeed(_core, _folder, _checkpoints, _room);
-        _access.State = _core.State.Access;
-        _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
-        // R10: an earlier run may have copied a part of a peer's state.
-        if (restored?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
-        else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
-        _recovery = new RecoveryLog(_core, NodeLogger.Of(Context.System).For("recovery"), _host.Runtime.Recovery);
-        if (_folder.HasPeerState) _core.StateInstalled();
-        else _recovery.Replayed(_folder.Journal, restored, events);
-        _folder.HasPeerState = false;
-        _core.Start(Now, lostTail, _folder.SilentSince);
-        if (_folder.HealFrom is { } peers)
-        {
-            _log.Write(
-                LogEvents.PartitionInEffect,
-                "An earlier partition command is still in effect: this node fills its gaps only from "
-                + (peers.Length == 0 ? "(no peers)" : string.Join(", ", peers)));
-            _core.HealFrom(Now, peers);
+            Context.Stop(Self);
+            return;
         }
 
-        _owner.Progress.Started(_core, _inbox);
-        Follow(_core.View);
-        CarryOut();
-        _room.Tick(Now, isIdle: false);
-        _gateway.Tell(new Ready(Self));
+        switch (message)
+        {
+            // An acknowledgement or a forwarded write for the sequencer arrives here too. The core checks its sender
+            // (R12) and fences old epochs (R1), and peers need only one address for a node.
+            case PeerEnvelope(var header, var peerMessage):
+                if (replica.Peers.IsOpen(header.From.Node)) core.Receive(Now, header, peerMessage);
+                break;
+            case SequencerOutput output:
+                core.Receive(Now, output);
+                break;
+            case FrontInbox inbox:
+                core.Forward(Now, inbox.Take());
+                break;
+            case PeerFront.Reply reply:
+                core.Reply(Now, reply.To, reply.Message);
+                break;
+            case PeerDisconnected lost:
+                core.Disconnected(Now, new NodeId(lost.Node));
+                break;
+            case Terminated terminated when terminated.ActorRef.Equals(replica.Sequencer.Current):
+                _context.Log.Write(
+                    LogEvents.SequencerFailed,
+                    "The sequencer has failed; this node steps down, and an election follows");
+                core.SequencerFailed(Now);
+                break;
+            case Effect.ApplyMore:
+                core.ApplyMore(Now);
+                replica.Storage.Checkpoints.Tick(Now);
+                break;
+            case Leave:
+                core.Leave(Now);
+                break;
+            case Inspect:
+                Sender.Tell(new Inspection(core.FetchedUids, replica.IsIdle, core.IsResting));
+                break;
+            case Ticker.Tick or PeerFellSilent:
+                break;
+            default:
+                if (!replica.Clients.TryReceive(message) && !replica.Storage.TryReceive(message)) Unhandled(message);
+                break;
+        }
+
+        replica.TickIfDue(message);
+        CarryOut(replica);
     }
 
-    /// <inheritdoc/>
-    protected override void OnRecoveryFailure(Exception reason, object? message = null)
+    // 3. Persist the core's events. Nothing waits here: the core holds back what depends on them, and the events that
+    // arrive during one journal write make up the next.
+    private void PersistEvents()
     {
-        var journal = System.IO.Path.Combine(_settings.Data, JournalFile.Name);
-        _owner.Failed(JournalFile.NotReplayed(journal, reason));
+        // Both make the same write, but the first allocates much less.
+        if (_events is [var single]) PersistAsync(single, _onPersisted);
+        else if (_events.Count > 0) PersistAllAsync(_events.ToArray(), _onPersisted);
+        _events.Clear();
     }
 
-    /// <inheritdoc/>
-    protected override void PostStop()
+    // The core numbers its events as the journal does.
+    private void OnPersisted(Fact journalEvent)
     {
-        _folder.SilentSince = Now;
-        _stopped.Cancel();
-        _owner.Progress.Stopped();
-        _inbox.Close(_core);
-        _callers.EndWatches(_gateway);
-        if (_replay is null) _checkpoints.Stop();
-        base.PostStop();
+        _replica!.Core.Persisted(Now, LastSequenceNr);
+        CarryOut(_replica);
     }
 
-    /// <inheritdoc/>
-    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
-        _log.Write(
-            LogEvents.JournalWriteFailed, cause,
-            $"Cannot write journal event {sequenceNr}; this replica is temporarily out of service",
-            ("sequenceNumber", sequenceNr));
+    // 4. Carry out the core's effects.
+    private void CarryOut(RunningReplica replica)
+    {
+        var (core, now) = (replica.Core, Now);
+        replica.BeforeEffects(now);
+        foreach (var effect in core.Effects)
+        {
+            switch (effect)
+            {
+                case Effect.Journal(_, var journalEvent):
+                    _events.Add(journalEvent);
+                    replica.OnEvent(journalEvent);
+                    break;
+                case Effect.Send(var to, var message):
+                    replica.Peers.Send(new PeerEnvelope(core.HeaderTo(to, message), message));
+                    break;
+                case Effect.ToSequencer(var message):
+                    replica.Sequencer.Tell(message);
+                    break;
+                case Effect.UseAddresses(var roster):
+                    replica.Peers.Follow(roster);
+                    break;
+                case Effect.ApplyMore:
+                    Strands.TellAfterWaitingWork(Context.System, Self, effect);
+                    break;
+                case Effect.StartOver(var reason):
+                    _context.Owner.StartOver(reason);
+                    break;
+                case Effect.Left:
+                    replica.Left();
+                    break;
+                case Effect.Warning warning:
+                    _context.Log.Write(warning.Event, warning.Text);
+                    break;
+                case Effect.Notice notice:
+                    _context.Log.Write(notice.Event, notice.Text);
+                    break;
+                default:
+                    if (!replica.Clients.TryCarryOut(effect)) replica.Storage.CarryOut(effect);
+                    break;
+            }
+        }
 
-    /// <inheritdoc/>
+        core.Effects.Clear();
+        PersistEvents();
+        replica.AfterEffects(now);
+    }
+
+    protected override SupervisorStrategy SupervisorStrategy() => SequencerLink.Supervision;
+
+    protected override void OnRecoveryFailure(Exception reason, object? message = null) => _context.Owner.Failed(
+        JournalFile.NotReplayed(System.IO.Path.Combine(_context.Settings.Data, JournalFile.Name), reason));
+
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => _context.Log.Write(
+        LogEvents.JournalWriteFailed, cause,
+        $"Cannot write journal event {sequenceNr}; this replica is temporarily out of service",
+        ("sequenceNumber", sequenceNr));
+
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
-        _log.Write(
+        _context.Log.Write(
             LogEvents.JournalWriteRejected, cause,
             $"The journal rejected event {sequenceNr}; this replica is temporarily out of service",
             ("sequenceNumber", sequenceNr));
@@ -288,90 +239,12 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             $"journal event {sequenceNr} was rejected, so no later event may be written");
     }
 
-    private void Tick(TimeSpan now)
+    protected override void PostStop()
     {
-        ReportMemory();
-        // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
-        _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
-        _links.Connect(_core, now);
-        _archive?.Tick(now);
-        _checkpoints.Tick(now);
-        _room.Tick(now, _ticks.IsIdle);
-        History.Tick(_room.MaxHistoryBytes);
-        _receiver.Tick();
-        _callers.Tick(now);
-        _load.Tick(now, _core.Committed);
-        _owner.Progress.Tick(_core, now);
-        _recovery.Tick(now);
+        _context.Folder.SilentSince = Now;
+        _stopped.Cancel();
+        _context.Owner.Progress.Stopped();
+        _replica?.Stop();
+        base.PostStop();
     }
-
-    private void ReportMemory()
-    {
-        try
-        {
-            var use = _core.MemoryUse;
-            use = use with { Queues = use.Queues + (_checkpoints?.HeldBytes ?? 0) + History.HeldBytes };
-            if (_replay is not null) _host.Space.Loaded(use);
-            else if (_host.Space.Hold(use with { Incoming = _receiver.Bytes }, _owner.Progress.HasServed) is { } grant)
-                _core.Grant(grant);
-        }
-        catch (MemoryShortageException e)
-        {
-            _owner.Failed(e);
-            Context.Stop(Self);
-        }
-    }
-
-    private ICaller Caller => _callers.Of(Sender, Now);
-
-    // R12: whether a peer's settings differ from this node's only by the default limits of an older cluster.
-    private bool HasSmallLimits(Header peer) =>
-        peer.Settings != PeerIdentity.Fingerprint(_options.Agreed)
-        && peer.Settings
-            == PeerIdentity.Fingerprint(_settings.WithLimits(areSmall: true).ProtocolOptions(Guid.Empty, 1, 0).Agreed);
-
-    // R12: once the view that names it is active. Nothing waits for it: until then the view itself tells.
-    private void RememberStore()
-    {
-        var now = Now;
-        if (now < _storeRetryAt || !_core.IsViewDurable || _core.KnownSequencer(now) is null) return;
-        try
-        {
-            _folder.Cluster = _core.Cluster;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _log.Write(
-                LogEvents.ClusterIdWriteFailed,
-                $"Cannot write the cluster id to the data directory (will retry): {e.Message}");
-            _storeRetryAt = now + StoreRetry;
-        }
-    }
-
-    private void SetPartition(PartitionNode partition)
-    {
-        NodeId[]? reachable = partition.Cut ? [.. partition.Reachable.Select(n => new NodeId(n)).Distinct()] : null;
-        var unknown = reachable?.FirstOrDefault(n => !_core.View.Lists(n) && !_options.Nodes.Contains(n));
-        if (unknown is { Name: not null } node)
-        {
-            Sender.Tell(new AdminReply(partition.Id, false, $"{node} is not a node of this cluster"), _gateway);
-            return;
-        }
-
-        if (!partition.Cut || !partition.HealingOnly)
-        {
-            _links.Restrict(new PeerLinks.Restriction(reachable));
-            _sequencer.LinksChanged();
-        }
-
-        if (!partition.Cut || partition.HealingOnly)
-        {
-            _folder.HealFrom = reachable;
-            _core.HealFrom(Now, reachable);
-        }
-
-        Sender.Tell(new AdminReply(partition.Id, true), _gateway);
-    }
-
-    private ClusterView ViewFor(long id) => _report.View(Now, id);
 }

@@ -108,17 +108,24 @@ internal sealed class Sequencer
     public Header HeaderTo(NodeId to, PeerMessage message) =>
         _header with { To = to, Version = Math.Max(_header.Version, Header.VersionOf(message)) };
 
-    /// <summary>R3, R9: writes of one client, in the order of its calls. Each one is answered unless the sequencer
-    /// fails.</summary>
-    /// <param name="now">The local clock.</param>
-    /// <param name="caller">The client.</param>
-    /// <param name="requests">Its writes.</param>
-    /// <param name="isLast">False if writes of another client follow at once, which should share the batch.</param>
-    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests, bool isLast = true)
+    /// <summary>R3, R9: queues the writes of one client, in the order of its calls. Each one is answered unless the
+    /// sequencer fails. Returns whether <see cref="AssignUids"/> must follow.</summary>
+    public bool Admit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
     {
         _context.Now = now;
-        if (_hasResigned || _latest is null || _replica.IsLeaving) _context.RedirectWrites(caller, requests);
-        else if (_admission.Submit(caller, requests, Conditions) && isLast) _active?.Batches.Send();
+        if (!_hasResigned && _latest is not null && !_replica.IsLeaving)
+            return _admission.Submit(caller, requests, Conditions);
+        _context.RedirectWrites(caller, requests);
+        return false;
+    }
+
+    /// <summary>R3: gives the queued writes their uids and broadcasts them, as far as flow control allows.</summary>
+    public void AssignUids() => _active?.Batches.Send();
+
+    /// <summary>Both steps for one client.</summary>
+    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
+    {
+        if (Admit(now, caller, requests)) AssignUids();
     }
 
     /// <summary>A message from this node's replica.</summary>

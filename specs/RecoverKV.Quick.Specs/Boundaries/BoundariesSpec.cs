@@ -41,11 +41,10 @@ public sealed partial class BoundariesSpec
         [
             new("NodeAccess", "GatewayLink", "A login waits for the latest users with a read through the gateway."),
             new("ListenerContext", "ISpaceRouter", "The setup of the node's port hands the router to the transport."),
-            new("GatewayActor FaultInjection", "ReplicaActor",
-                "The two actors exchange messages, which are declared beside the replica."),
+            new("FaultInjection", "ReplicaActor", "It sends a message that is declared beside the replica."),
             new("NodeWriter", "RecoverKvNode ReplicaProgress",
                 "A front outlives restarts of its node, so each write looks up the present replica."),
-            new("SequencerActor SequencerLink", "PeerLinks Callers",
+            new("SequencerActor SequencerLink WriteClients", "PeerLinks Callers",
                 "The sequencer is a child of the replica, and reaches peers and clients in the same way."),
         ]);
 

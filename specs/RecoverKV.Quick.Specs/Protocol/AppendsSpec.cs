@@ -31,13 +31,11 @@ public sealed class AppendsSpec
 
         // R4: the committed uid rides on the next batch.
         kit.AllAcknowledge(2).Exactly(
-            Answers(Ann, 1), Answers(Ann, 2),
             Journals(Batch(2, 5, 6), committed: 2), To(2, Append(2, 5, 6, committed: 2)),
-            To(3, Append(2, 5, 6, committed: 2)));
+            To(3, Append(2, 5, 6, committed: 2)), Answers(Ann, 1), Answers(Ann, 2));
         kit.AllAcknowledge(6).Exactly(
-            Answers(Ann, 3), Answers(Ann, 4), Answers(Ann, 5), Answers(Ann, 6),
             Journals(Batch(2, 7, 7), committed: 6), To(2, Append(2, 7, 7, committed: 6)),
-            To(3, Append(2, 7, 7, committed: 6)));
+            To(3, Append(2, 7, 7, committed: 6)), Answers(Ann, 3), Answers(Ann, 4), Answers(Ann, 5), Answers(Ann, 6));
     }
 
     [Fact]
@@ -92,7 +90,7 @@ public sealed class AppendsSpec
         kit.Submit(Ann, R(3));
         kit.Submit(Ann, R(4));
         var commit = new Commit(new Epoch(2), U(1));
-        kit.AllAcknowledge(1).Exactly(Answers(Ann, 1), To(2, commit), To(3, commit));
+        kit.AllAcknowledge(1).Exactly(To(2, commit), To(3, commit), Answers(Ann, 1));
     }
 
     private static CoreKit AfterACommitOf(int milliseconds)

@@ -16,10 +16,10 @@ public sealed class CommitsSpec
         kit.DiskCatchesUp().Nothing();
         kit.Receive(2, Appended(2, 2)).Nothing();
         kit.Receive(3, Appended(2, 1)).Exactly(
-            Answers(Ann, 1), To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))));
+            To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))), Answers(Ann, 1));
         Assert.Equal(U(1), kit.Core.Applied);
         kit.Receive(3, Appended(2, 2)).Exactly(
-            Answers(Ann, 2), To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))));
+            To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))), Answers(Ann, 2));
         kit.Receive(3, Appended(2, 2)).Nothing();
     }
 
@@ -30,7 +30,7 @@ public sealed class CommitsSpec
         kit.Submit(Ann, R(1));
         kit.Receive(2, Appended(2, 1)).Nothing();
         kit.Receive(3, Appended(2, 1)).Nothing();
-        kit.DiskCatchesUp().Exactly(Answers(Ann, 1), To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))));
+        kit.DiskCatchesUp().Exactly(To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))), Answers(Ann, 1));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class CommitsSpec
         kit.DiskCatchesUp();
         kit.Receive(3, Appended(2, 1)).Nothing();
         kit.Receive(2, Appended(2, 1)).Exactly(
-            Answers(Ann, 1), To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))));
+            To(2, new Commit(E(2), U(1))), To(3, new Commit(E(2), U(1))), Answers(Ann, 1));
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class CommitsSpec
         kit.Submit(Ann, R(1));
         kit.DiskCatchesUp();
         var effects = kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1));
-        effects[..2].Exactly(Answers(Ann, 1), To(2, new Commit(E(2), U(1))));
+        new[] { effects[0], effects[^1] }.Exactly(To(2, new Commit(E(2), U(1))), Answers(Ann, 1));
         // The second round of a view follows at once.
-        Assert.All(effects[2..], effect => Assert.True(Sends<Heartbeat>(effect)));
+        Assert.All(effects[1..^1], effect => Assert.True(Sends<Heartbeat>(effect)));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class CommitsSpec
             To(2, Beat(4, committed: 2).OfAll()), To(3, Beat(4, committed: 2).OfAll()));
         kit.DiskCatchesUp().Nothing();
         kit.Receive(2, Appended(4, 4)).Exactly(
-            Answers(Ann, 2, at: 3), Answers(Bob, 3, at: 4), To(2, new Commit(E(4), U(4))));
+            To(2, new Commit(E(4), U(4))), Answers(Ann, 2, at: 3), Answers(Bob, 3, at: 4));
         Assert.Equal(3, kit.Core.KeyCount);
     }
 
@@ -146,9 +146,8 @@ public sealed class CommitsSpec
         var effects = kit.Succeed(
             10, [Member(2), Member(3)], [Member(2), Member(3)], before, contiguous: 2, committed: 1);
         effects.Exactly(
-            Answers(Ann, 2),
-            To(2, new Commit(E(10), U(2))), To(3, new Commit(E(10), U(2))),
-            To(2, Beat(10, committed: 2).OfAll()), To(3, Beat(10, committed: 2).OfAll()));
+            To(2, new Commit(E(10), U(2))), To(3, new Commit(E(10), U(2))), To(2, Beat(10, committed: 2).OfAll()),
+            To(3, Beat(10, committed: 2).OfAll()), Answers(Ann, 2));
     }
 
     [Fact]
@@ -158,8 +157,8 @@ public sealed class CommitsSpec
         kit.Submit(Ann, R(1));
         kit.Submit(Bob, R(2));
         kit.Receive(2, new RequestPromise(E(3), Handover: E(2))).Exactly(
-            Refuses(Ann, R(1), WriteStatus.NotSequencer), Refuses(Bob, R(2), WriteStatus.NotSequencer),
-            Journals(new Promised(E(3), Node(2))));
+            Journals(new Promised(E(3), Node(2))), Refuses(Ann, R(1), WriteStatus.NotSequencer),
+            Refuses(Bob, R(2), WriteStatus.NotSequencer));
         Assert.False(kit.Core.IsSequencer);
         // Nobody is answered a second time by what comes later.
         kit.DiskCatchesUp().Exactly(To(2, Promise(3, kit.Core.View, 2, 0)));
@@ -217,6 +216,6 @@ public sealed class CommitsSpec
         kit.DiskCatchesUp();
         Assert.Equal([Node(1), Node(2)], kit.Core.View.InSync);
         kit.Receive(2, new AcceptedView(E(11)));
-        kit.AllAcknowledge(1).Exactly(Answers(Ann, 1), To(2, new Commit(E(11), U(1))));
+        kit.AllAcknowledge(1).Exactly(To(2, new Commit(E(11), U(1))), Answers(Ann, 1));
     }
 }

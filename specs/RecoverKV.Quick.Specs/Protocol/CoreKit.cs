@@ -15,12 +15,15 @@ internal sealed record Caller(string Name) : ICaller
 }
 
 /// <summary>
-/// One <see cref="ReplicaCore"/> under a spec's control: its clock, its disk and its network. Every step returns the
-/// exact list of effects that it had, notices to operators left out.
+/// One <see cref="ReplicaCore"/> under a spec's control: its clock, its disk and its network. As on a node, its
+/// <see cref="Sequencer"/> is a separate object. Every step delivers the messages between the two, and returns the
+/// exact list of the other effects, notices to operators left out.
 /// </summary>
 internal sealed class CoreKit
 {
     private readonly List<Fact> _journal = [];
+    private readonly Queue<SequencerInput> _toSequencer = new();
+    private Sequencer? _sequencer;
     private long _onDisk;
 
     private CoreKit(ProtocolOptions options, Fact[] journal, string? lost, int silent, Action<ReplicaCore>? before)
@@ -81,6 +84,7 @@ internal sealed class CoreKit
             ElectionJitter = TimeSpan.Zero,
             // Links that are known to be fast; FlowControlSpec has the small start.
             MinWindowBytes = 8 * 1024 * 1024,
+            IsSelfContained = false,
         };
         return new CoreKit(options is null ? made : options(made), journal, lost, silent, before);
     }
@@ -89,6 +93,9 @@ internal sealed class CoreKit
     public const long Run = 99;
 
     public ReplicaCore Core { get; }
+
+    /// <summary>Whether the spec hosts the sequencer, and so gets the messages for it among the effects.</summary>
+    public bool LeavesSequencerToSpec { get; set; }
 
     /// <summary>The local clock; its origin is arbitrary.</summary>
     public TimeSpan Now { get; private set; } = TimeSpan.FromHours(100);
@@ -135,7 +142,9 @@ internal sealed class CoreKit
     public Effect[] Tick()
     {
         Core.Tick(Now);
-        return Take();
+        var effects = Take();
+        _sequencer?.Tick(Now);
+        return [.. effects, .. Take()];
     }
 
     /// <summary>Time passes with a tick every 10 ms.</summary>
@@ -166,7 +175,8 @@ internal sealed class CoreKit
 
     public Effect[] Submit(Caller caller, params WriteRequest[] requests)
     {
-        Core.Submit(Now, caller, requests);
+        if (_sequencer is null) Core.Submit(Now, caller, requests);
+        else _sequencer.Submit(Now, caller, requests);
         return Take();
     }
 
@@ -233,8 +243,18 @@ internal sealed class CoreKit
     /// <summary>The effects since the last step.</summary>
     public Effect[] Take()
     {
-        var effects = Core.Effects.ToArray();
-        Core.Effects.Clear();
+        var effects = new List<Effect>();
+        CarryOut(Core.Effects, effects);
+        CarryOut(_sequencer?.Effects ?? [], effects);
+        while (_toSequencer.TryDequeue(out var input))
+        {
+            if (input is SequencerInput.Lead { IsFirst: true }) _sequencer = new Sequencer(Core.Options);
+            var sequencer = _sequencer!;
+            if (input is SequencerInput.Resign) _sequencer = null;
+            sequencer.Receive(Now, input);
+            CarryOut(sequencer.Effects, effects);
+        }
+
         Notices.AddRange(effects.OfType<Effect.Notice>().Select(notice => notice.Text));
         foreach (var effect in effects)
         {
@@ -253,5 +273,21 @@ internal sealed class CoreKit
         Assert.Equal(_journal.Count, Core.FactCount);
         Assert.True(Core.PromisedEpoch >= Core.View.Epoch);
         return [.. effects.Where(e => e is not Effect.Notice)];
+    }
+
+    private void CarryOut(List<Effect> source, List<Effect> others)
+    {
+        var effects = source.ToArray();
+        source.Clear();
+        foreach (var effect in effects)
+        {
+            if (effect is Effect.ToSequencer input && !LeavesSequencerToSpec) _toSequencer.Enqueue(input.Message);
+            else if (effect is Effect.ToReplica output)
+            {
+                Core.Receive(Now, output.Message);
+                CarryOut(Core.Effects, others);
+            }
+            else others.Add(effect);
+        }
     }
 }

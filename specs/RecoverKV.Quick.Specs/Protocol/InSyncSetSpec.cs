@@ -76,7 +76,7 @@ public sealed class InSyncSetSpec
         kit.DiskCatchesUp();
         kit.Receive(2, Appended(3, 6)).Nothing();
         kit.Receive(3, Appended(3, 6)).Exactly(
-            Answers(Ann, 6), To(2, new Commit(E(3), U(6))), To(3, new Commit(E(3), U(6))));
+            To(2, new Commit(E(3), U(6))), To(3, new Commit(E(3), U(6))), Answers(Ann, 6));
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class InSyncSetSpec
         Assert.Equal(start, kit.Now);
         kit.Submit(Ann, R(2));
         kit.DiskCatchesUp();
-        kit.Receive(2, Appended(3, 2)).Exactly(Answers(Ann, 2), To(2, new Commit(E(3), U(2))));
+        kit.Receive(2, Appended(3, 2)).Exactly(To(2, new Commit(E(3), U(2))), Answers(Ann, 2));
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class InSyncSetSpec
         kit.Submit(Bob, R(3)).Exactly(Refuses(Bob, R(3), WriteStatus.NotSequencer));
         // What it took it still commits.
         kit.Receive(2, Appended(2, 2)).Exactly(
-            Answers(Ann, 2), To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))));
+            To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))), Answers(Ann, 2));
 
         kit.Receive(3, new Canvass(E(3), E(2), E(2))).Exactly(To(3, new CanvassReply(E(3), true, E(2))));
         kit.Receive(3, new RequestPromise(E(3), E(2))).Exactly(Journals(new Promised(E(3), Node(3))));

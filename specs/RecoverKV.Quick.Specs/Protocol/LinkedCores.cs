@@ -15,6 +15,7 @@ internal sealed partial class LinkedCores
 
     // The responses to Bob. Ann is the background load, so her responses are ignored.
     private readonly Queue<Effect> _answers = new();
+    private readonly HashSet<int> _applyMore = [];
     private long _messages;
     private long _session;
     private long _writes;
@@ -221,6 +222,7 @@ internal sealed partial class LinkedCores
         kit.Later(10);
         if (IsPaused(node)) return;
         Sync(node);
+        if (_applyMore.Remove(node)) CarryOut(node, kit.ApplyMore());
         if (Ticks(node)) CarryOut(node, kit.Tick());
         if (_keepsWriting && Time % 100 == 0 && kit.Core.IsSequencer)
             CarryOut(node, kit.Submit(Ann, NextWrite("load")));
@@ -248,6 +250,7 @@ internal sealed partial class LinkedCores
             }
             else if (effect is Effect.Journal journal)
                 _unsynced[node - 1].Enqueue((Time + DiskDelay(node), journal.Number));
+            else if (effect is Effect.ApplyMore) _applyMore.Add(node);
             else if (Bob.Equals((effect as Effect.AnswerRead)?.Caller ?? (effect as Effect.AnswerWrite)?.Caller))
                 _answers.Enqueue(effect);
             else KeepResponse(effect);

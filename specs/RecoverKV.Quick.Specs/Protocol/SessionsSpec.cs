@@ -72,7 +72,7 @@ public sealed class SessionsSpec
         kit.Submit(Ann, R(2)).Exactly(
             Journals(new EntriesAppended(again, U(3))), To(2, new Append(E(2), again, U(3))),
             To(3, new Append(E(2), again, U(3))));
-        Assert.Equal(Text.Of(Refuses(Ann, R(2), WriteStatus.Expired)), Text.Of(kit.AllAcknowledge(4)[0]));
+        Assert.Equal(Text.Of(Refuses(Ann, R(2), WriteStatus.Expired)), Text.Of(kit.AllAcknowledge(4)[^1]));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class SessionsSpec
         var kit = Sequencer(log: 1);
         kit.Submit(Ann, R(2));
         kit.Submit(Bob, R(2)).Nothing();
-        kit.AllAcknowledge(2).Exactly(Answers(Bob, 2), To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))));
+        kit.AllAcknowledge(2).Exactly(To(2, new Commit(E(2), U(2))), To(3, new Commit(E(2), U(2))), Answers(Bob, 2));
     }
 
     [Fact]

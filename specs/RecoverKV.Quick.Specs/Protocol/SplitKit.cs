@@ -4,8 +4,8 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
 
-/// <summary>n1 as the leader of view 2 of three nodes, with its replica and its sequencer running apart. The spec
-/// decides when the messages between the two are delivered. Each step returns the effects that leave the
+/// <summary>n1 as the leader of view 2 of three nodes, for a spec that decides when the messages
+/// between its replica and its sequencer are delivered. Each step returns the effects that leave the
 /// node.</summary>
 internal sealed class SplitKit
 {
@@ -26,8 +26,8 @@ internal sealed class SplitKit
     public SplitKit(long log, long committed, Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
         var before = View1();
-        Replica = CoreKit.Start(
-            1, 3, Journal(before, Batch(1, 1, log)), o => (options?.Invoke(o) ?? o) with { EmbedsSequencer = false });
+        Replica = CoreKit.Start(1, 3, Journal(before, Batch(1, 1, log)), options);
+        Replica.LeavesSequencerToSpec = true;
         _sequencer = new Sequencer(Replica.Core.Options);
         Replica.WaitFor(Sends<Canvass>);
         MemberId[] others = [Member(2), Member(3)];

@@ -5,7 +5,7 @@ using static RecoverKV.Specs.State.StateKit;
 
 namespace RecoverKV.Specs.Protocol.Scripts;
 
-/// <summary>R4: events between the steps of a large deletion. Each tick deletes one key.</summary>
+/// <summary>R4: events between the steps of a large deletion. Each step deletes one key.</summary>
 public sealed class LargeRequestScriptsSpec
 {
     private static readonly KeyRange Bulk = KeyRange.Prefix("bulk/");
