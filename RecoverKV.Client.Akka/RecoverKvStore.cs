@@ -23,6 +23,9 @@ public sealed class RecoverKvStore
     /// The serializer of the messages, and a frame size that fits every reply. Use it as a fallback in an actor system
     /// that configures Akka.Remote or Akka.Cluster itself.
     /// </summary>
+    /// <remarks>It raises <c>maximum-frame-size</c> to 64 MiB, unless the application sets it. Akka closes the
+    /// connection when a larger reply arrives. Leave <c>akka.remote.use-passive-connections</c> on, because nodes reply
+    /// over the application's connection.</remarks>
     public static Config SerializerConfig { get; } = ConfigurationFactory.ParseString($$"""
         akka.actor {
           serializers.recoverkv = "{{typeof(StoreSerializer).FullName}}, RecoverKV.Client.Akka"

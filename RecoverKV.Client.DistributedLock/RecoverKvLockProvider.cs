@@ -4,6 +4,9 @@ using RecoverKV.Client.Coordination;
 namespace RecoverKV.Client.DistributedLock;
 
 /// <summary>Creates locks that are fair and not reentrant. This class is thread-safe.</summary>
+/// <remarks>Unlike DistributedLock's own providers, it accepts timeouts above <c>int.MaxValue</c> milliseconds, and
+/// does not hash names, so they must fit the size limit of a key. A handle that is garbage collected keeps its lock
+/// until the client is disposed.</remarks>
 public sealed class RecoverKvLockProvider : IDistributedLockProvider
 {
     private readonly IRecoverKvClient _client;

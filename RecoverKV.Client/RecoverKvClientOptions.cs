@@ -46,6 +46,8 @@ public sealed record RecoverKvClientOptions
     /// The client's zone, as in the nodes' setting <c>recoverkv.zone</c>. Reads and watches then go to the members and
     /// observers of that zone, and to the other nodes while none of those serves. The default, null, prefers no zone.
     /// </summary>
+    /// <remarks>The client learns a node's zone a few seconds after the node starts. A watch that has moved to another
+    /// zone stays there.</remarks>
     public string? Zone { get; init; }
 
     /// <summary>The key space to use; null for the default space. Any node of the pool is a contact point for

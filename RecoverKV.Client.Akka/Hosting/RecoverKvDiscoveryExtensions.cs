@@ -7,6 +7,8 @@ using RecoverKV.Client.Connection;
 namespace RecoverKV.Client.Akka.Hosting;
 
 /// <summary>Makes RecoverKV the default method of Akka.Discovery, under the name <c>recoverkv</c>.</summary>
+/// <remarks>The value of an instance's key is <c>HOST:PORT</c>. Lookups ignore the port name and the protocol. If
+/// Akka.Management fails to bind an IPv6 address, give it a separate IPv4 bind host.</remarks>
 public static class RecoverKvDiscoveryExtensions
 {
     /// <summary>Looks up services in RecoverKV, and registers this process as an instance of one while its actor system

@@ -7,6 +7,9 @@ namespace RecoverKV.Client.Extensions;
 /// Configuration from the keys under a prefix, reloaded whenever they change. With the prefix <c>config/shop/</c>, the
 /// key <c>config/shop/Mail/Host</c> becomes the setting <c>Mail:Host</c>.
 /// </summary>
+/// <remarks>Values are UTF-8 text. If two keys differ only in case, the later one in byte order wins.
+/// <c>IConfigurationRoot.Reload</c> reads the keys at once. If that fails, the last settings stay, and it does not
+/// throw.</remarks>
 public sealed class RecoverKvConfigurationSource : IConfigurationSource
 {
     /// <summary>How to reach the cluster. The provider has a client of its own.</summary>

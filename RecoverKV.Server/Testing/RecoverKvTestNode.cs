@@ -36,6 +36,7 @@ public sealed class RecoverKvTestNode
 
     /// <summary>Stops the node without a handover or a checkpoint. Its connections end, as after a crash of its
     /// process.</summary>
+    /// <remarks>It closes the files, so it does not test a torn write.</remarks>
     public Task KillAsync() => _server?.AbortAsync() ?? Task.CompletedTask;
 
     internal Task EndAsync()

@@ -6,6 +6,9 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>etcd's Lock and Election services. Thread-safe.</summary>
+/// <remarks>A waiting call leaves the queue when its node stops gracefully. At a node that is cut off it fails with
+/// <c>no leader</c>, and keeps its place if it is repeated at another node. Its key can remain in the queue if the node
+/// was killed, stopped while it was cut off, or answered <c>request timed out</c>.</remarks>
 internal sealed class ConcurrencyService(Backend backend, RangeReader reader, KvService kv, LeaseService leases)
 {
     // The TTL of the lease that a contender gets if it names none.

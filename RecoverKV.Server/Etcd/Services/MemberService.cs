@@ -5,6 +5,8 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>etcd's Cluster service, and MoveLeader. Thread-safe.</summary>
+/// <remarks>A node keeps the id that <c>member add</c> gave it, and other ids are hashes of the nodes' names. A learner
+/// serves only Status, Snapshot and serializable reads.</remarks>
 internal sealed class MemberService(Backend backend)
 {
     // Within the 5 s after which etcdctl gives up, so that it shows the reason.
