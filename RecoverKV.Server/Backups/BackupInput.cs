@@ -8,7 +8,8 @@ namespace RecoverKV.Server.Backups;
 /// <summary>Turns a pipe, a gzip file or a zip file into the plain file of a backup or a snapshot.</summary>
 internal static class BackupInput
 {
-    // A database with many free pages compresses well, but a small file must not fill the disk.
+    // A database with many free pages compresses well, but a small file must not fill the disk. A file that expands
+    // beyond both limits can be decompressed into a pipe.
     private const long MaxRatio = 200, AlwaysAllowed = 1L << 30;
 
     private const int TarMagicAt = 257;

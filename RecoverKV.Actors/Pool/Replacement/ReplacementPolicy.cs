@@ -7,7 +7,11 @@ namespace RecoverKV.Actors.Pool;
 /// <param name="Reason">Why, for the log.</param>
 internal sealed record ReplacementStep(MembershipRequest? Request, string Reason);
 
-/// <summary>Decides when a spare replaces a member. It has no clock and does no I/O.</summary>
+/// <summary>
+/// Decides when a spare replaces a member. A member that still responds to the sequencer or the pool is never replaced,
+/// and a new sequencer restarts the timer. A spare that fails is removed after the same time, and the next one is used.
+/// It has no clock and does no I/O.
+/// </summary>
 /// <param name="after">The value of <c>auto-replace-after</c>.</param>
 internal sealed class ReplacementPolicy(TimeSpan after)
 {

@@ -14,7 +14,8 @@ namespace RecoverKV.Server.Archive.Uploading;
 internal sealed class ChainWriter(
     ClusterArchive archive, NodeStore node, ArchiveSettings settings, ArchiveHealth health) : IAsyncDisposable
 {
-    // A new snapshot bounds the work of a restore, and the listing after a fail-over.
+    // A new snapshot bounds the work of a restore, and the listing after a fail-over. It is due when one of these
+    // three is reached. The log may also grow to twice the size of the last snapshot, if that is more.
     private const int MaxSegments = 10_000;
     private const long MinLogBytes = 1024 * 1024 * 1024;
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromDays(1);

@@ -15,6 +15,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// files give way first, and then kept data. Thread-safe, and the methods block on the disk.</summary>
 internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<LoggedEvent> log)
 {
+    // While the node is short, a space is full once it has grown by more than ToleratedGrowth.
     private const long MiB = 1024 * 1024, ToleratedGrowth = MiB;
 
     private readonly UsageWarning _warning = new("disk", log);
