@@ -4,6 +4,8 @@
 #   docker compose -f docker/compose.yaml exec node1 recoverkv status
 #   docker compose -f docker/compose.yaml exec node1 curl -s 127.0.0.1:14061/status
 # Clients must run inside the Compose network, because the nodes are reachable only at the addresses in node.conf.
+# For TLS, mount the files from `recoverkv certs`, chown each node's key to the image's user (APP_UID, 1654), and set
+# recoverkv.tls in node.conf. The root file system can be read-only.
 name: recoverkv
 
 x-node: &node

@@ -1,7 +1,8 @@
 #!/bin/sh
 # The health check of a container: healthcheck.sh [NODE]
 # Without NODE it succeeds if the node is live (/livez). With the node's id, it succeeds if the node is ready (/readyz).
-# If the node serves no HTTP port, `recoverkv status` decides instead.
+# If the node serves no HTTP port, `recoverkv status` decides instead, which needs a client certificate with TLS.
+# If you change the node's ports, set HEALTHCHECK_HTTP_PORT or HEALTHCHECK_CONTACT (host:port).
 probe=livez
 [ $# -eq 0 ] || probe=readyz
 

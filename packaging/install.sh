@@ -60,7 +60,8 @@ if [ -n "$archive" ]; then
 fi
 
 # An ACL leaves the owner and the group of etcd's files to etcd. A chmod or a new file voids it, so root sets it again
-# before each start, and in a service beside the node. The node itself gets no privilege.
+# before each start, and in a service beside the node. The node itself gets no privilege. `ls` then shows mode 640 for
+# 600, but the file's group gains no access.
 if [ -s "$bundle/etcd-files" ]; then
   while read -r file; do
     [ -f "$file" ] || fail "this machine lacks $file, which etcd's settings name"

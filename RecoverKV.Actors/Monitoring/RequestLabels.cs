@@ -1,6 +1,7 @@
 namespace RecoverKV.Actors.Monitoring;
 
 // The names of these members, in lower case, are label values of the metrics. docs/operate/monitoring.md lists them.
+// A request counts once, on the node that its client called. Those of the console and of `status` do not count.
 
 /// <summary>The API through which a client reaches a node.</summary>
 internal enum Front

@@ -126,6 +126,7 @@ internal sealed class NodeGauges
             (_, f) => f.DiskQuota > 0 ? f.DiskQuota : null);
         Add("journal.wait", "s", "For how long the journal has been waiting for the disk.",
             (_, _) => _node.Progress?.DiskWait.TotalSeconds);
+        // A node counts as full within a 64th of either quota.
         Add("full", null, "Whether the node has no space for more data.", (_, f) => Flag(f.IsFull));
         Add("checkpoint.age", "s", "The time since the node's last checkpoint.",
             (_, f) => f.CheckpointAge?.TotalSeconds);

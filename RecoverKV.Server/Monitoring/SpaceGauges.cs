@@ -28,6 +28,7 @@ internal sealed class SpaceGauges
         Gauge("quota", "By", "The quota of the space.", s => s.Quota > 0 ? s.Quota : s.Figures?.MemoryQuota);
         Gauge("disk.used", "By", "The size of the replica's files.",
             s => s.Figures is { DiskQuota: > 0 } figures ? figures.DiskBytes : null);
+        // The percentiles cover the last one to two minutes, and are absent without such requests.
         Gauge("read.p99", "s", "The 99th percentile of recent reads.", s => s.Latency.Read?.TotalSeconds);
         Gauge("write.p99", "s", "The 99th percentile of recent writes.", s => s.Latency.Write?.TotalSeconds);
         Gauge("keys", null, "The number of keys.", s => s.Figures is null ? null : s.Status?.Keys);
@@ -44,6 +45,7 @@ internal sealed class SpaceGauges
         OfPool("replicas.missing", "How many fewer replicas serve than the space should have.",
             s => s.IsOrphaned ? null : s.MissingReplicas);
         OfPool("orphaned", "Whether replicas of this name are not in the catalogue.", s => s.IsOrphaned ? 1 : 0);
+        // Keys and values, plus 4 MiB for each replica. A default space with a `quota.memory` is in neither gauge.
         OfNode("memory.used", "The memory that the node's key spaces use.", host => host.Memory.SharedUsed);
         OfNode("memory.limit", "The memory that the node has for them.", host => host.Memory.SharedLimit);
         OfNode("disk.used", "The size of the files of the node's key spaces.", host => host.Disk.Used);

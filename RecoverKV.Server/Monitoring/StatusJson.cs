@@ -83,6 +83,7 @@ internal static class StatusJson
         ["id"] = n.Node,
         ["address"] = $"{n.Host}:{n.Port}",
         ["pid"] = n.ProcessId,
+        // A node reports READY until it learns that it has left the in-sync set.
         ["mode"] = StatusText.Name(n.Mode),
         ["epoch"] = n.Epoch,
         ["uid"] = n.Uid,

@@ -1,11 +1,14 @@
 # See docs/operate/kubernetes.md.
 
 # The number of nodes, 1 to 9. An upgrade or a sync that changes it adds or removes the members. Do not use
-# `kubectl scale`.
+# `kubectl scale`. If the cluster is down, the members are removed once it is back, and removing half of the pods or
+# more is normally refused. To shrink a cluster that has never started, uninstall it and delete its claims.
 replicaCount: 3
 
 # Further nodes, 0 to 9, which host key spaces but are not members. Lowering either count moves the replicas first,
-# or is refused. An upgrade does not restart these pods: delete them one at a time.
+# or is refused. An upgrade does not restart these pods: delete them one at a time. (Two rolling updates could stop two
+# replicas of one space.) The replicas cannot be checked while the default space is down. If `pool list` shows a pod as
+# drained after an abandoned or quickly reversed change, run `pool undrain`.
 spareCount: 0
 
 # No image is published. Build docker/Dockerfile and push it to your registry.
@@ -30,12 +33,18 @@ dnsCacheSeconds: 30
 # Without existingSecret or certManager there is no TLS: whoever can reach the pods can read and write all keys.
 tls:
   # A Secret with files from `recoverkv certs`: authority.pem, admin.pem, admin.key, and nodeN.pem and nodeN.key for
-  # each pod, from node0.
+  # each pod, from node0. A spare needs spareN.pem and spareN.key, for the host
+  # NAME-spare-N.NAME-spare-peers.NAMESPACE.svc.cluster.local. Every pod can read the whole Secret.
   existingSecret: ""
+  # The pods trust the ca.crt of all these Secrets, so the CA can be renewed with a new key. Clients need both CAs until
+  # all certificates are renewed. Delete the Secrets of removed nodes, which keep an old CA trusted. New connections of
+  # a renewed node can fail for a minute or two, until every kubelet has updated its pod's files.
   certManager:
     # Use one Secret in cert-manager's format for each certificate: NAME-admin-tls, and NAME-nodeN-tls from node0.
     enabled: false
     # The issuer of the chart's Certificates, such as {kind: Issuer, name: recoverkv}. Empty means your own.
+    # The issuer must write ca.crt. Your own Certificates must meet the requirements of docs/operate/security.md, and
+    # name the hosts of the pod and of the client service.
     issuerRef: {}
   # "optional" admits clients without a certificate.
   clientCertificates: required
@@ -110,7 +119,7 @@ podDisruptionBudget:
   # Lets evictions take one pod at a time.
   enabled: true
 
-# 1654 is the user of the image.
+# 1654 is the user of the image. With these values, the pods meet the "restricted" Pod Security Standard.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1654
