@@ -52,7 +52,9 @@ internal static class LogEvents
     public static readonly LogEventType ReplacementCancelled = new(2221, nameof(ReplacementCancelled), Warning);
     public static readonly LogEventType ReplacementDelayed = new(2222, nameof(ReplacementDelayed), Warning);
 
-    // Audit
+    // Audit. Only the native API logs the client's address for a refused read or write. A write that is refused for
+    // requesting the previous value is logged two seconds late, and not at all if the client has repeated it without
+    // that request, as RecoverKV's clients do.
     public static readonly LogEventType AccessDenied = new(2300, nameof(AccessDenied), Warning);
     public static readonly LogEventType LoginFailed = new(2301, nameof(LoginFailed), Warning);
     public static readonly LogEventType AdministrativeAction = new(2302, nameof(AdministrativeAction), Warning);
@@ -87,7 +89,8 @@ internal static class LogEvents
     public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
     public static readonly LogEventType StateTransferGivenUp = new(3012, nameof(StateTransferGivenUp), Warning);
 
-    // Recovery
+    // Recovery. The default level shows these too, but only the sum of the additional key spaces. INFO shows every step
+    // of every space.
     public static readonly LogEventType JournalReplayed = new(3100, nameof(JournalReplayed), Information);
     public static readonly LogEventType GapFilled = new(3101, nameof(GapFilled), Information);
     public static readonly LogEventType ReplicaInSync = new(3102, nameof(ReplicaInSync), Information);

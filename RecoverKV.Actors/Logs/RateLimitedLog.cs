@@ -3,6 +3,8 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Actors.Logs;
 
 /// <summary>Logs events that outsiders can cause, at a rate that they cannot raise. Thread-safe.</summary>
+/// <remarks>Each port, the peers, the pool, each key space and unhandled exceptions have an allowance of their own.
+/// <c>EventsDropped</c> does not count the events that are omitted here.</remarks>
 /// <param name="log">Receives at most one entry in ten seconds.</param>
 internal sealed class RateLimitedLog(Action<LoggedEvent> log)
 {

@@ -34,6 +34,23 @@ type figure struct {
 	batch float64
 }
 
+// rows are all loads. Puts, gets and watches share one cluster of each store, of which one is idle while the other is
+// measured. A single caller uses the nodes in turn. The less obvious rows measure:
+//
+//	start    puts in the first 4 s after a new cluster has a leader
+//	idle     nodes with etcd's API, metrics and the pool on, after 12 s
+//	join     a fourth node that copies a snapshot, for which etcd runs with --snapshot-count 1000
+//	large    the same with 10,000,000 keys, and with 1 GB of 10 kB values
+//	fault    the longest call during a fault, with a deadline of 15 s; etcd's calls of 7 s end with its own timeout
+//	spaces   the recovery of 450 idle key spaces, which reserve 170 GiB of disk space
+//	rolling  30 graceful restarts with TLS, a key space, watches, leases and locks
+//	cost     puts before and after enabling authentication, or an encrypted archive in a directory
+//	restore  the time and memory of a restore from such an archive
+//	snapshot the export and import of a snapshot in etcd's format
+//	bulk     large values; RecoverKV's snapshot has twice the size of etcd's, because it also carries a backup
+//	members  the longest call while a node joins or is removed, or the leader hands over
+//	dense    the cold start of many key spaces with tenants, and the kill of one of their nodes
+//	native   each store's own client; every key is written once, and then read back and compared
 var rows = []row{
 	{name: "start", run: firstPuts, minimal: true},
 	calls("puts", "Puts/s", 256, 100),
