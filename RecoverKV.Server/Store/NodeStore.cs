@@ -17,6 +17,12 @@ namespace RecoverKV.Server.Store;
 /// <see cref="Gateway"/>. Writes and keep-alives go through that replica's forwarding. What else may need another
 /// node goes through a client. An instance follows the node through its restarts within the process. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A put of etcd's API at a follower: <c>KvService</c> checks it, and <c>NodeWriter</c> gives it to the replica, whose
+/// <c>Forwarding</c> numbers it and sends it to the sequencer. Once it is committed, the follower checks the permission
+/// and applies it, and <c>KvService</c> responds. The other fronts take whichever result comes first: that of this
+/// replica, or that of the sequencer.
+/// </remarks>
 internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = null) : IAsyncDisposable
 {
     public const string ShuttingDown = "this node is shutting down; use another one";

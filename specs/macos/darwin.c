@@ -1,5 +1,16 @@
 /* Gives a Linux process some rules of Darwin's kernel. Load it with LD_PRELOAD; docs/internals/platforms.md lists the
-   differences that it does not imitate. */
+   differences that it does not imitate. It cannot reach code that asks for the operating system, such as the call of
+   F_FULLFSYNC.
+
+   RecoverKV's calls into the C library differ on macOS as follows:
+   - open and fcntl are variadic, and arm64 passes such arguments on the stack, so RecoverKV passes none.
+   - O_CLOEXEC, EAGAIN, EDQUOT, ENOTSUP, the clocks and some signals have other numbers.
+   - Clients read CLOCK_MONOTONIC_RAW, which counts sleep there, in place of CLOCK_BOOTTIME.
+   - In the result of getaddrinfo, ai_addr and ai_canonname change places.
+   - poll reports a closed pipe only if an event is requested. For sockets, .NET chooses select.
+   - There is no sync_file_range, fallocate or malloc_trim.
+   - access, write, fsync, nanosleep, kill, signal, tcgetpgrp, getpgrp and _exit do not differ for the arguments in
+     use. */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>

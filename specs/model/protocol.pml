@@ -1,6 +1,15 @@
 /*
  * Promises, views, the in-sync set and joint views: R1 to R4, R7, R8 and R15 of docs/internals/protocol.md.
- * check.sh runs it. The section "Model" of docs/internals/testing.md explains the assertions and what is left out.
+ * check.sh runs it. The assertions are:
+ *
+ * sameEntry   Committed entries never differ.
+ * oneView     An epoch has at most one view.
+ * newestBase  No view builds on one older than the latest active view. It is checked only with an empty log.
+ * elected     After the faults, a connected majority can elect within two rounds. This covers neither competing
+ *             candidates nor partly connected nodes.
+ *
+ * The model leaves out time, the first view, data loss, checkpoints, the trimming of the epoch history, observers,
+ * additions to the roster, and the replicas' knowledge of the committed uid.
  *
  * There are no channels. A step is the effect of a message on the disk of its receiver, and no step has to happen.
  * A lost message, and a crash before the write, are both a step that is not taken.

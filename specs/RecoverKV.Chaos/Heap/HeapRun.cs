@@ -19,6 +19,12 @@ internal sealed record HeapResult(string Summary, IReadOnlyList<string> Violatio
 /// One seed of the check that a node can remove and replay whatever it has accepted, and that its account of memory
 /// covers its live heap. It fills real nodes until they refuse, removes the data, and kills them.
 /// </summary>
+/// <remarks>
+/// Each of its two rounds fills every space, removes data, restarts all nodes, reads all data, and compacts. The seed
+/// fails if a live heap exceeds its account or an account the heap limit, if a node exits or logs a lack of memory, if
+/// a removal is refused, or if acknowledged data is wrong. One seed in eight runs each node in a cgroup, which needs
+/// root on Linux. Elsewhere such a seed fails as NOT RUN, unless <c>--no-cgroups</c> is passed.
+/// </remarks>
 internal sealed class HeapRun : IAsyncDisposable
 {
     private const long MiB = 1024 * 1024;

@@ -4,6 +4,12 @@ namespace RecoverKV.Simulation.Bugs;
 /// Bugs that prove that the simulator and the scripts would find them. Each is a few edits of the product's source,
 /// which <c>specs/injected-bugs.sh</c> applies to a copy.
 /// </summary>
+/// <remarks>
+/// An edit names a file and a text that occurs there once. In inserted code, <c>BUG</c> is true while the bug is on.
+/// List a new bug that shows within about 25 runs in <c>MutationSearch.Common</c>; one of 500 seeds must then find it.
+/// Give any other a script with <c>[ScriptOf]</c>, which must fail in <c>Script.Forbid</c> or <c>ForbidStaleRead</c>
+/// while the bug is on.
+/// </remarks>
 internal enum InjectedBugs
 {
     None = 0,

@@ -12,6 +12,8 @@ namespace RecoverKV.Specs.Release;
 /// more changes that only the journal holds, and kill -9. Lease 12 and the key session/a have a TTL of one hour.
 /// </summary>
 /// <remarks>
+/// The spec needs the loopback ports 14900 to 14902.
+///
 /// In 0.2.0, node0 created the cluster, raised the value limit from 1MiB to 1280KiB, added node1 and was removed.
 /// Authentication is enabled, with the users root and app. The role app may read config/. Its permission to write
 /// service/ is only in the journal.
