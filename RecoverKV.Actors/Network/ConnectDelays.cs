@@ -65,6 +65,7 @@ internal sealed class ConnectDelays
         }
     }
 
+    // The extra time expires, so that one slow handshake does not lengthen later fail-overs.
     private TimeSpan Of(ContactPoint at)
     {
         lock (_gate)

@@ -11,6 +11,7 @@ internal sealed class Disconnections(ProtocolContext context, ReplicaLog log)
     private TimeSpan _pingedAt = Times.Never;
     private TimeSpan _ignoredUntil = Times.Never;
 
+    // Long enough that recurring resets cause no stream of view changes.
     private TimeSpan IgnoredFor => 60 * context.Options.Window;
 
     /// <summary>Whether the node has been neither heard nor admitted to a view since the hint.</summary>

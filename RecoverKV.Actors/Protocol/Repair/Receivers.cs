@@ -7,6 +7,17 @@ namespace RecoverKV.Actors.Protocol.Repair;
 /// <summary>R10: the peers that copy this replica's checkpoint, or fetch the entries after it. The journal grows until
 /// they have caught up, so this also decides when to slow the writers, and when to give a peer up. Not
 /// thread-safe.</summary>
+/// <remarks>
+/// The journal's limit is four times <c>checkpoint.bytes</c> plus twice the checkpoint's size.
+/// <list type="bullet">
+/// <item>Below a quarter of it, parts are smaller while there are clients, and each waits for the peer's disk.</item>
+/// <item>From a quarter, the transfer runs at full speed.</item>
+/// <item>From half, the writers are slowed for one period, and for longer only while that lets the peer gain.</item>
+/// <item>From the limit, a peer that makes no progress is given up.</item>
+/// <item>From twice the limit, so is one that has not gained on the writers since it began.</item>
+/// <item>From eight times the limit, or when writes have filled the disk, any peer is given up.</item>
+/// </list>
+/// </remarks>
 internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpoints checkpoints, Quota quota)
 {
     // The following times are in fetch timeouts. The checkpoint is kept this long for a silent peer, which may be

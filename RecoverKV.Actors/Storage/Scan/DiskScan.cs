@@ -11,6 +11,12 @@ namespace RecoverKV.Actors.Storage.Scan;
 /// runs in steps of a few milliseconds. Between two steps it holds no transaction, and the files may be written,
 /// truncated or replaced. No checkpoint may be committed during a step. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// On Linux, each file is first dropped from the page cache and read again. The checkpoint is read in the parts of a
+/// state transfer. Its counts and digest reveal a missing row, but are compared only if no checkpoint was committed
+/// meanwhile. The journal's truncation point and end must fit the checkpoint, and its events must be intact and
+/// consecutive.
+/// </remarks>
 /// <param name="directory">The data directory.</param>
 /// <param name="replica">The replica's name in its journal.</param>
 /// <param name="durable">The number of an event that the journal must have reached.</param>

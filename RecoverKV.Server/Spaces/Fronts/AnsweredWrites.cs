@@ -5,6 +5,7 @@ namespace RecoverKV.Server.Spaces.Fronts;
 /// <summary>Knows which replica has all writes that this node has answered for a key space, as a serializable read
 /// requires. A replica applies a write before it responds, so it has them from a linearizable read on, until another
 /// replica responds to a call. Thread-safe.</summary>
+/// <remarks>That read is <c>/readyz</c>, so the node parses no responses and needs no login.</remarks>
 /// <param name="self">This node. Its own replica has them until a call is forwarded.</param>
 internal sealed class AnsweredWrites(string self)
 {
