@@ -55,9 +55,11 @@ public sealed class NativeCodecsSpec(BothPrograms both)
         foreach (var fields in lines.Select(line => line.Split(' ')))
             await AcceptedAsync(Convert.FromHexString(fields[2]), "node", "message", $"{PeerSerializer.Id}", fields[1]);
 
-        foreach (var file in Directory.GetFiles($"{specs}/Spaces", "catalogue-*"))
+        // After the header, a line has the whole catalogue, or a checksum and one change.
+        var catalogues = Directory.GetFiles($"{specs}/Spaces", "catalogue-*");
+        foreach (var line in catalogues.SelectMany(file => File.ReadLines(file).Skip(1)))
         {
-            var catalogue = File.ReadLines(file).Last();
+            var catalogue = line[line.IndexOf('{', StringComparison.Ordinal)..];
             await AcceptedAsync(Encoding.UTF8.GetBytes($$"""{"delta":{{catalogue}}}"""), "response");
         }
     }
