@@ -153,6 +153,7 @@ internal sealed class RevertRun(
     }
 
     // No condition can tell that an absent key was put and deleted a moment ago. The history shows it afterwards.
+    // If the process dies before this delete, or those two writes are already compacted, the old value stays.
     private async Task RepeatDeletesAsync(List<RevertStep> batch, long seen, WriteResult written)
     {
         if (batch.FindAll(step => step.Uid == 0) is not [_, ..] created) return;

@@ -74,6 +74,10 @@ internal static class HelpTopics
             """
             Runs in the foreground and logs to standard error. SIGTERM, SIGINT or SIGHUP shuts the node down gracefully.
             The settings are described in docs/reference/configuration.md.
+
+            Run --check as the service's user, with its environment. It asks a running node for the size of its data.
+            For a stopped node it loads one key space at a time, which takes about as long as a start. On Windows, it
+            does not check the ACLs for writing.
             """,
             "recoverkv node --config node1.conf",
             "recoverkv node --config node1.conf --check",
@@ -586,6 +590,9 @@ internal static class HelpTopics
 
             After compaction, reads and watches at earlier revisions fail. Current values are not affected. Nodes also
             compact their history automatically; see the recoverkv.history settings.
+
+            The command also erases the older history files, on a node that is away as soon as it returns.
+            `etcdctl compact` does so too, even if it reports that the revision is already compacted.
             """,
             "recoverkv compact 1000"),
         "backup" => new(

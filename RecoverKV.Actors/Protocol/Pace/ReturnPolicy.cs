@@ -5,7 +5,8 @@ namespace RecoverKV.Actors.Protocol;
 /// <summary>
 /// R8: decides when a member that has left the in-sync set may return. Each departure that was not graceful, and each
 /// failed attempt to join, is a strike. One strike expires every 60 windows, and a member with more than four stays
-/// out. That bounds the view changes which a flapping node causes. Not thread-safe.
+/// out. That bounds the view changes which a flapping node causes. With the defaults, a member returns about ten
+/// seconds after it recovers, or up to a minute later if it keeps failing. Not thread-safe.
 /// </summary>
 /// <param name="context">The sequencer's context.</param>
 /// <param name="pace">The delays of the replicas.</param>

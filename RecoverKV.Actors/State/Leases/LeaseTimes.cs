@@ -14,6 +14,7 @@ internal sealed class LeaseTimes(LeaseTable leases)
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     // This much of a lease is counted in short steps, so that a keep-alive which waited out a pause is in time.
+    // In a key space that rests, up to 2 s of a pause can count, but not toward the last 0.4 s (this less MaxStep).
     private static readonly TimeSpan LastStretch = TimeSpan.FromMilliseconds(500);
 
     private readonly PriorityQueue<Lease, TimeSpan> _ends = new();

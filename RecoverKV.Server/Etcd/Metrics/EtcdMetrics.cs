@@ -87,6 +87,7 @@ internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> meth
         text.Gauge(
             "etcd_server_proposals_pending",
             methods.Where(method => method.Kind == RequestKind.Write).Sum(method => method.Calls.InFlight));
+        // etcd_disk_backend_commit_duration_seconds is left out, because no write waits for a checkpoint.
         text.Histograms("etcd_disk_wal_fsync_duration_seconds", ("", node.Metrics.JournalSyncs));
         text.Counter("etcd_mvcc_put_total", node.Progress?.Changes.Puts ?? 0);
         text.Counter("etcd_mvcc_delete_total", node.Progress?.Changes.Deletes ?? 0);
