@@ -30,8 +30,19 @@ public static class AkkaConfig
     /// that waiting is rare; what waited in vain is tried again.</summary>
     public static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(1);
 
+    // The gateway and the replica share the router, so no override may put them on different threads.
+    private const string SharedStrand = $$"""
+        {{StrandDispatcher}} {
+          type = Dispatcher
+          executor = "RecoverKV.Actors.Threading.StrandConfigurator, RecoverKV.Actors"
+        }
+        akka.actor.deployment."/gateway".dispatcher = {{StrandDispatcher}}
+        akka.actor.deployment."/node/replica".dispatcher = {{StrandDispatcher}}
+        """;
+
     /// <summary>The complete configuration; Akka's own defaults come below it.</summary>
-    public static Config Of(NodeSettings settings) => settings.AkkaOverrides
+    public static Config Of(NodeSettings settings) => ConfigurationFactory.ParseString(SharedStrand)
+        .WithFallback(settings.AkkaOverrides)
         .WithFallback(ConfigurationFactory.ParseString(General(settings)))
         .WithFallback(ConfigurationFactory.ParseString(Serialization))
         .WithFallback(ConfigurationFactory.ParseString(Remote(settings)))

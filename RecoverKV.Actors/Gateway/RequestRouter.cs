@@ -24,7 +24,6 @@ internal sealed class RequestRouter
 
     // Null once the cluster is known to need no such set-up.
     private InitialRoot? _initialRoot;
-    private IActorRef? _restartsUnder;
     private bool _hasFailed;
 
     /// <summary>Starts the gateway.</summary>
@@ -40,7 +39,8 @@ internal sealed class RequestRouter
 
     public SpaceAdmission Admission { get; }
 
-    public IActorRef? Replica { get; private set; }
+    /// <summary>Null until the replica has recovered.</summary>
+    public IActorRef? Replica { get; set; }
 
     public IActorRef? Sequencer { get; private set; }
 
@@ -66,21 +66,15 @@ internal sealed class RequestRouter
     public void UseSequencer(IActorRef? sequencer)
     {
         Admission.SetBacklog(false);
-        // Stopped from here, a sequencer that has resigned first redirects every write that was sent to it.
+        // A sequencer that has resigned first redirects every write that was sent to it.
         Sequencer?.Tell(PoisonPill.Instance);
         Sequencer = sequencer;
     }
 
-    public void ReplicaStarted(IActorRef replica) => (Replica, Sequencer, _restartsUnder) = (replica, null, null);
-
-    public void RestartPlanned(IActorRef supervisor) => _restartsUnder = supervisor;
-
-    public void ReplicaStopped()
+    public void ReplicaStopped(bool hasFailed)
     {
         Admission.SetBacklog(false);
-        (Replica, Sequencer, _hasFailed) = (null, null, _restartsUnder is null);
-        // The supervisor's pause is for failures.
-        _restartsUnder?.Tell(Akka.Pattern.BackoffSupervisor.StartChild.Instance);
+        (Replica, Sequencer, _hasFailed) = (null, null, hasFailed);
     }
 
     private void Dispatch(IClientMessage message, IActorRef sender)

@@ -33,9 +33,6 @@ internal sealed class SpaceAdmission(
     /// <summary>From the gateway to itself.</summary>
     public sealed record Turn(bool IsTimer);
 
-    /// <summary>From the replica: what a response has cost.</summary>
-    public sealed record Served(Principal Principal, double Units);
-
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
     /// <summary>Whether the writes of a forwarder may go to the sequencer as one message.</summary>
@@ -62,10 +59,11 @@ internal sealed class SpaceAdmission(
         return true;
     }
 
-    public void Charge(Served served)
+    /// <summary>Adds what a response has cost.</summary>
+    public void Charge(Principal principal, double units)
     {
-        _passed += served.Units;
-        _queue.Charge(Now, served.Principal, served.Units, space.Limits);
+        _passed += units;
+        _queue.Charge(Now, principal, units, space.Limits);
     }
 
     /// <summary>Writes are held back while the sequencer has a backlog.</summary>

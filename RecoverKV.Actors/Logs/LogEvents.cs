@@ -3,8 +3,8 @@ using static Microsoft.Extensions.Logging.LogLevel;
 namespace RecoverKV.Actors.Logs;
 
 /// <summary>
-/// The catalogue of the events that a node logs. docs/reference/logs.md explains each one. Operators filter and alert on
-/// ids and names, so a released event keeps both, and the id of a removed event is not used again.
+/// The catalogue of the events that a node logs. docs/reference/logs.md explains each one. Operators filter and alert
+/// on ids and names, so a released event keeps both, and the id of a removed event is not used again.
 /// </summary>
 internal static class LogEvents
 {

@@ -53,8 +53,8 @@ internal sealed class ClientRequests
     {
         switch (message)
         {
-            case IClientMessage request: Check(request, waitsFor: null); break;
-            case AccessGate.Deferred(var request, var waitsFor): Check(request, waitsFor); break;
+            case IClientMessage request: return TryServe(request, waitsFor: null);
+            case AccessGate.Deferred(var request, var waitsFor): return TryServe(request, waitsFor);
             case TransactionQueries.Step step: _transactions.Continue(step); break;
             case HistoryRequests.Step step: step.Run(); break;
             case MemberLags lags: _report.Lags = lags; break;
@@ -116,15 +116,16 @@ internal sealed class ClientRequests
         _callers.EndWatches(_gateway);
     }
 
-    private void Check(IClientMessage request, ReadPoint? waitsFor)
+    private bool TryServe(IClientMessage request, ReadPoint? waitsFor)
     {
         if (request.IsForOtherCluster(_context.Folder.Cluster))
             Reply(request.Refusal(RequestRefusal.OtherCluster, _view()));
         // The router has checked a partition request, for which the chaos secret can replace the role.
-        else if (request is PartitionNode || Access.Admits(Now, request, waitsFor)) Serve(request);
+        else if (request is PartitionNode || Access.Admits(Now, request, waitsFor)) return TryServe(request);
+        return true;
     }
 
-    private void Serve(IClientMessage message)
+    private bool TryServe(IClientMessage message)
     {
         switch (message)
         {
@@ -165,10 +166,10 @@ internal sealed class ClientRequests
                 _storage.Checkpoints.Ask(request, Sender);
                 break;
             default:
-                _context.Actor.System.EventStream.Publish(
-                    new Akka.Event.UnhandledMessage(message, Sender, _context.Actor.Self));
-                break;
+                return false;
         }
+
+        return true;
     }
 
     private void Reply(IClientMessage? reply) => Sender.Tell(reply, _gateway);
@@ -183,13 +184,13 @@ internal sealed class ClientRequests
         Charge(caller, page.History?.Changes ?? [], HistoryCodec.SizeOf);
     }
 
-    // A response of less than one unit is free, which spares most reads a message.
+    // A response of less than one unit is free.
     private void Charge<T>(ICaller caller, IReadOnlyList<T> items, Func<T, int> sizeOf)
     {
         var bytes = 0L;
         for (var i = 0; i < items.Count; i++) bytes += sizeOf(items[i]);
         if (RequestCost.OfResponse(items.Count, bytes) is >= 1 and var units)
-            _gateway.Tell(new SpaceAdmission.Served(caller.Share.Principal, units));
+            _context.Router.Admission.Charge(caller.Share.Principal, units);
     }
 
     private PeerFront FrontOf(NodeId node) => _fronts.TryGetValue(node, out var front)

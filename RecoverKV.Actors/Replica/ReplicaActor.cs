@@ -39,7 +39,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     public ReplicaActor(NodeSettings settings, DataFolder folder, INodeOwner owner, RequestRouter router)
     {
         _context = new(Context, settings.WithLimits(folder.HasSmallLimits), folder, owner, router, _stopped.Token);
-        (_replay, _onPersisted) = (new JournalReplay(_context), OnPersisted);
+        (PersistenceId, _replay, _onPersisted) = (folder.PersistenceId, new JournalReplay(_context), OnPersisted);
     }
 
     /// <summary>R8: leave the cluster gracefully, and notify the owner when that is done.</summary>
@@ -58,7 +58,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// whether its view rests.</summary>
     public sealed record Inspection(long FetchedUids, bool IsIdle, bool IsResting);
 
-    public override string PersistenceId => _context.Folder.PersistenceId;
+    public override string PersistenceId { get; }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -91,7 +91,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 (_replica, _replay) = (new RunningReplica(_context, replay, Journal, Timers), null);
                 _replica.Start(replay);
                 CarryOut(_replica);
-                _context.Router.Gateway.Tell(new GatewayActor.UseReplica(Self));
                 break;
         }
     }

@@ -23,7 +23,11 @@ internal sealed record ReplicaContext(
 
     public ListenerContext? Network { get; } = ListenerContext.Of(Actor.System);
 
-    public CheckpointSetup CheckpointSetup { get; } = Actor.System.Settings.Setup.Get<CheckpointSetup>().Value;
+    /// <summary>It starts before the replay, because it deletes unfinished files whose space that may need.</summary>
+    public IActorRef CheckpointWriter { get; } = Actor.ActorOf(
+        Props.Create(() => new CheckpointWriter(Folder.Store, Folder.PersistenceId, SetupOf(Actor)))
+            .WithDispatcher(AkkaConfig.StoreDispatcher),
+        "store");
 
     /// <summary>The most bytes of the journal, and of the key history, that fit the disk quota.</summary>
     public long DiskShare { get; } = DiskQuota.ShareOf(Folder.Path, Settings.Quota.Disk);
@@ -42,7 +46,7 @@ internal sealed record ReplicaContext(
             Campaigns = Host.Runtime.Campaigns,
             Liveness = Host.Runtime.Liveness,
             IsDelivering = (Host.Runtime.Arrivals ?? Network?.Arrivals) is { } arrivals ? arrivals.IsDelivering : null,
-            SlowUplink = CheckpointSetup.SlowUplink,
+            SlowUplink = SetupOf(Actor).SlowUplink,
             Cluster = Folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = Folder.IsSuccessor,
@@ -55,4 +59,7 @@ internal sealed record ReplicaContext(
         Owner.Failed(failure);
         Actor.Stop(Actor.Self);
     }
+
+    private static CheckpointSetup SetupOf(IActorContext actor) =>
+        actor.System.Settings.Setup.Get<CheckpointSetup>().Value;
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
@@ -30,16 +29,13 @@ internal sealed class ReplicaStorage
     {
         var (actor, settings, folder, _, router, stopped) = context;
         (_context, _core, _journal, History) = (context, replay.Core, journal, replay.History);
-        var (store, id, setup, log) = (folder.Store, folder.PersistenceId, context.CheckpointSetup, context.Log);
-        _writer = actor.ActorOf(
-            Props.Create(() => new CheckpointWriter(store, id, setup)).WithDispatcher(AkkaConfig.StoreDispatcher),
-            "store");
+        (_writer, var log) = (context.CheckpointWriter, context.Log);
         _checkpointBytes = Math.Min(settings.Checkpoint.Bytes, context.DiskShare);
         Checkpoints = new Checkpointer(
             _core, folder, settings.Checkpoint with { Bytes = _checkpointBytes }, _writer, router.Gateway, log,
             replay.Checkpoint?.Base.Applied ?? Uid.Zero, replay.Checkpoint?.Keys ?? 0)
         {
-            RewriteJournal = from => journal.Tell(new ReplicaJournal.Rewrite(id, from)),
+            RewriteJournal = from => journal.Tell(new ReplicaJournal.Rewrite(folder.PersistenceId, from)),
             SyncHistory = History.Sync,
         };
         var quota = new DiskQuota(folder.Path, settings.Quota.Disk, settings.Quota.Sharers)

@@ -22,6 +22,7 @@ internal sealed class RunningReplica
     private readonly ClientLoad _load = new();
     private readonly ClockWatch _clocks = new(TimeProvider.System, ClockWatch.SinceBoot);
     private Epoch _servedIn;
+    private bool _isRestartPlanned;
 
     public RunningReplica(ReplicaContext context, JournalReplay replay, IActorRef journal, ITimerScheduler timers)
     {
@@ -32,8 +33,7 @@ internal sealed class RunningReplica
             replay.History);
         Storage = new ReplicaStorage(context, replay, journal, _load);
         Peers = new PeerLinks((ExtendedActorSystem)actor.System, settings);
-        Sequencer = new SequencerLink(
-            actor, settings, Core.Options, context.Router.Gateway, Peers, () => _report.View(Now, 0));
+        Sequencer = new SequencerLink(actor, settings, Core.Options, context.Router, Peers, () => _report.View(Now, 0));
         _partition = new InjectedPartition(context, Core, Peers, Sequencer);
         Clients = new ClientRequests(context, Core, _report, Storage, _partition, _load);
         _ticks = new ReplicaTicks(Core, timers, runtime.Tick, Now);
@@ -64,10 +64,12 @@ internal sealed class RunningReplica
         _context.Owner.Progress.Started(Core, Clients.Inbox);
         Follow(Core.View);
         Storage.DiskSpace.Tick(Now, isIdle: false);
+        _context.Router.Replica = _context.Actor.Self;
     }
 
     public void Stop()
     {
+        _context.Router.ReplicaStopped(hasFailed: !_isRestartPlanned);
         Clients.Stop();
         Storage.Checkpoints.Stop();
     }
@@ -118,7 +120,7 @@ internal sealed class RunningReplica
         }
 
         _context.Router.Gateway.Tell(new GatewayActor.PlannedRestart(_context.Actor.Parent));
-        return true;
+        return _isRestartPlanned = true;
     }
 
     /// <summary>Ticks the core and all parts if a tick should follow this message.</summary>

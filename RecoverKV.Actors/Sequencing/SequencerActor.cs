@@ -15,10 +15,10 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Sequencing;
 
 /// <summary>
-/// Hosts the <see cref="Sequencer"/> for one tenure of its node. It receives writes, assigns their uids, broadcasts
-/// them to the replicas, commits them, and answers the clients. It is a child of its node's <see cref="ReplicaActor"/>,
-/// and the two communicate by messages only. It is never restarted: if it fails, the replica steps down and an election
-/// follows.
+/// Hosts the <see cref="Sequencer"/> for one tenure of its node. It receives writes, assigns their uids and broadcasts
+/// them. When every in-sync replica has acknowledged a write, it commits the write and answers the client. It is a
+/// child of its node's <see cref="ReplicaActor"/>, and the two communicate by messages only. It is never restarted: if
+/// it fails, the replica steps down and an election follows.
 /// </summary>
 internal sealed class SequencerActor : UntypedActor, IWithTimers
 {
@@ -56,14 +56,14 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
         var now = Now;
         switch (message)
         {
-            // 1. Receive writes, and 2. assign their uids.
+            // Receive writes, and assign their uids.
             case WriteBatch writes:
                 if (_clients.Admit(now, Sender, writes)) _sequencer.AssignUids();
                 break;
             case ForwardedWrites writes:
                 if (_clients.Admit(now, Sender, writes)) _sequencer.AssignUids();
                 break;
-            // 4. Commit what all in-sync replicas have acknowledged. Their acknowledgements, the results of committed
+            // Commit what all in-sync replicas have acknowledged. Their acknowledgements, the results of committed
             // writes and the changes of view all come through this node's replica.
             case SequencerInput input:
                 _sequencer.Receive(now, input);
@@ -95,7 +95,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
         {
             switch (effect)
             {
-                // 3. Broadcast batches, commits and heartbeats: to the other nodes, and to this node's replica.
+                // Broadcast batches, commits and heartbeats: to the other nodes, and to this node's replica.
                 case Effect.Send(var to, var message):
                     _peers.Send(new PeerEnvelope(_sequencer.HeaderTo(to, message), message));
                     break;
@@ -105,7 +105,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                         _metrics.BatchSent(append.Batch.Requests.Count);
                     _replica.Tell(message, Self);
                     break;
-                // 5. Answer. A result takes the detour through the replica, because only the replica has the state.
+                // Answer. A result takes the detour through the replica, because only the replica has the state.
                 case Effect.AnswerWrite write:
                     _clients.Answer(now, write, areResults);
                     break;

@@ -8,15 +8,15 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Sequencing;
 
 /// <summary>The replica actor's handle on its <see cref="SequencerActor"/>. It creates one when a tenure begins, and
-/// tells the gateway where writes go. Used by the replica actor only.</summary>
+/// tells the router where writes go. Used by the replica actor only.</summary>
 /// <param name="replica">The replica actor's context.</param>
 /// <param name="settings">The node's settings.</param>
 /// <param name="options">The protocol's options.</param>
-/// <param name="gateway">The node's gateway.</param>
+/// <param name="router">The node's router.</param>
 /// <param name="links">The replica's links, whose restriction applies to the sequencer too.</param>
 /// <param name="view">Returns the current view of the cluster, for redirects to clients.</param>
 internal sealed class SequencerLink(
-    IActorContext replica, NodeSettings settings, ProtocolOptions options, IActorRef gateway, PeerLinks links,
+    IActorContext replica, NodeSettings settings, ProtocolOptions options, RequestRouter router, PeerLinks links,
     Func<ClusterView> view)
 {
     private const string NamePrefix = "sequencer-";
@@ -38,14 +38,14 @@ internal sealed class SequencerLink(
                 if (lead.IsFirst) Create(lead.View.Epoch, led);
                 else Current.Tell(led);
                 Current.Tell(message);
-                if (lead.IsFirst) gateway.Tell(new GatewayActor.UseSequencer(Current));
+                if (lead.IsFirst) router.UseSequencer(Current);
                 break;
             case SequencerInput.Resign:
                 Current.Tell(view());
                 Current.Tell(message);
                 replica.Unwatch(Current);
                 Current = null;
-                gateway.Tell(new GatewayActor.UseSequencer(null));
+                router.UseSequencer(null);
                 break;
             default:
                 Current.Tell(message);
@@ -58,7 +58,7 @@ internal sealed class SequencerLink(
 
     private void Create(Epoch epoch, ClusterView led)
     {
-        Current = replica.ActorOf(SequencerActor.PropsFor(settings, options, gateway, led), NamePrefix + epoch);
+        Current = replica.ActorOf(SequencerActor.PropsFor(settings, options, router.Gateway, led), NamePrefix + epoch);
         replica.Watch(Current);
         LinksChanged();
     }

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Configuration;
@@ -67,10 +68,19 @@ public partial class AkkaConfigSpec
     public void The_classes_of_storage_are_named_correctly(string path, Type expected) =>
         Assert.Equal(expected, Type.GetType(AkkaConfig.Of(Load("")).GetString(path)));
 
-    [Fact]
-    public void The_gateway_runs_on_the_strand() => Assert.Equal(
-        "akka.actor.recoverkv-strand",
-        AkkaConfig.Of(Load("")).GetString($"akka.actor.deployment./{GatewayActor.Name}.dispatcher"));
+    [Theory]
+    [InlineData("")]
+    [InlineData("akka.actor.deployment { /gateway.dispatcher = other, /node/replica.dispatcher = other }")]
+    [InlineData("akka.actor.recoverkv-strand { type = PinnedDispatcher, executor = thread-pool-executor }")]
+    public void The_gateway_and_the_replica_run_on_the_strand(string overrides)
+    {
+        var config = AkkaConfig.Of(Load(overrides));
+        Assert.All([$"/{GatewayActor.Name}", "/node/replica"], path => Assert.Equal(
+            "akka.actor.recoverkv-strand", config.GetString($"akka.actor.deployment.{path}.dispatcher")));
+        var strand = config.GetConfig("akka.actor.recoverkv-strand");
+        Assert.Equal("Dispatcher", strand.GetString("type"));
+        Assert.Equal(typeof(StrandConfigurator), Type.GetType(strand.GetString("executor")));
+    }
 
     [Fact]
     public void The_pool_takes_the_users_cluster_settings_except_for_seeds_and_downing()
