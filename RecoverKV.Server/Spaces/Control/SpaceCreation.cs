@@ -7,95 +7,120 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Control;
 
-/// <summary>The steps that create a space, empty or from a backup. Each can be repeated. Thread-safe.</summary>
-internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
+/// <summary>Handles <c>space create</c> and the steps of <c>space restore</c>, each of which can be repeated.</summary>
+internal sealed class SpaceCreation(IPoolNode host, PoolController controller) : CommandHandler(host, controller)
 {
-    // The first call to a node opens a connection and loads code, which a busy machine may not finish in one survey.
-    private static readonly TimeSpan FirstResponseWithin = TimeSpan.FromSeconds(15);
-
-    private static readonly TimeSpan ListingTime = TimeSpan.FromSeconds(5);
-
-    /// <summary>Before the first catalogue: a node that does not respond may run an older release, which could become
-    /// the sequencer.</summary>
-    public async Task CheckUpgradedAsync()
+    public Task<PoolResult> RunAsync(PoolCommand.OnSpace command, Principal principal) => command switch
     {
-        for (var start = host.Time.GetTimestamp(); host.Catalogue.Current.Version == 0;)
+        PoolCommand.Abandon => ApplyAsync(command, Plan),
+        PoolCommand.NewSpace { IsDryRun: true } made => DryRunAsync(made with { SpaceId = Host.NewId() }, Plan),
+        { IsDryRun: true } => DryRunAsync(command, Plan),
+        PoolCommand.Create create => StepAsync(create, create.Setup, () => CreateAsync(create, principal)),
+        PoolCommand.BeginRestore begin => StepAsync(begin, begin.Setup, () => ReserveAsync(begin)),
+        PoolCommand.Upload upload => Controller.Creations.RunAsync(upload.SpaceId, () => UploadAsync(upload)),
+        PoolCommand.FinishRestore(var begun) => StepAsync(begun, begun.Setup, () => FinishAsync(begun, principal)),
+        _ => throw new ArgumentOutOfRangeException(nameof(command)),
+    };
+
+    public static CommandPlan Plan(PoolSurvey survey, PoolCommand.OnSpace command) =>
+        CommandPlan.Of(survey, command, plan => command switch
         {
-            var survey = await controller.EditAsync(_ => []);
-            if (survey.Catalogue.Version > 0
-                || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
-                return;
-            if (host.Time.GetElapsedTime(start) >= FirstResponseWithin)
-                throw new SpaceException(
-                    SpaceError.NeedsUpgrade,
-                    $"the first key space needs all nodes running and upgraded: {node.Problem}");
-            await Task.Delay(TimeSpan.FromMilliseconds(350), host.Time, controller.Stopping);
-        }
+            PoolCommand.Create create => [Create(survey, create, SpacePhase.Founding, create.Setup.Options, plan)],
+            PoolCommand.BeginRestore { Replaces: true } replace => [Replace(survey, replace, plan)],
+            PoolCommand.BeginRestore begin => [Create(survey, begin, SpacePhase.Restoring, begin.Setup.Options, plan)],
+            PoolCommand.Abandon abandon => survey.Catalogue.RequireSpace(abandon.Space) is var space
+                && space.Id == abandon.SpaceId && space.Phase != SpacePhase.Open ? [space.Delete()] : [],
+            _ => throw CommandChecks.Invalid("this step has no plan of its own"),
+        });
+
+    private static SpaceRecord Create(
+        PoolSurvey survey, PoolCommand.NewSpace command, SpacePhase phase, SpaceOptions? options, CommandPlan plan)
+    {
+        survey.RequireFreeName(CommandChecks.ValidName(command.Space));
+        var space = survey.WithOptions(survey.NewRecord(command, phase), options);
+        // Nodes that are down count, so that an outage does not lower the default.
+        var size = survey.Nodes.Values.Count(node => node.TakesReplicas && !node.Record.IsVacated);
+        var chosen = plan.Placement.Resize(space, options?.Replicas ?? Math.Clamp(size, 1, 3));
+        // The first node becomes the sequencer.
+        return space with { Nodes = [.. chosen.OrderBy(survey.SequencersOn)] };
     }
 
-    public SpaceRecord NewSpace(Guid id) =>
-        host.Catalogue.Current.ById.GetValueOrDefault(id) is { Phase: not SpacePhase.Deleted } space
-            ? space
-            : throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
-
-    private Task<NodeResponse> CallFirstAsync(SpaceRecord space, NodeCall call, TimeSpan timeout) =>
-        host.CallAsync(host.Catalogue.Find(space.Nodes[0])!, call, NodeCalls.RecordTime + timeout, controller.Stopping);
-
-    public Task<PoolResult> CreateAsync(PoolCommand.Create command, Principal principal) =>
-        StepAsync(command, command.Setup, async () =>
-        {
-            await ReserveAsync(command);
-            return await OpenAsync(PrepareOf(command.SpaceId, command.Setup, principal), (_, _) => []);
-        });
-
-    public Task<PoolResult> BeginRestoreAsync(PoolCommand.BeginRestore command) =>
-        StepAsync(command, command.Setup, () => ReserveAsync(command));
-
-    public Task<PoolResult> UploadAsync(PoolCommand.Upload command) =>
-        controller.Creations.RunAsync(command.SpaceId, async () =>
-        {
-            var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data);
-            (await CallFirstAsync(NewSpace(command.SpaceId), upload, TimeSpan.FromSeconds(30))).OrThrow();
-            return new PoolResult();
-        });
-
-    public Task<PoolResult> FinishRestoreAsync(PoolCommand.BeginRestore begun, Principal principal) =>
-        StepAsync(begun, begun.Setup, async () =>
-        {
-            var memory = MemoryFor(await controller.EditAsync(_ => []), NewSpace(begun.SpaceId));
-            var prepare = PrepareOf(begun.SpaceId, begun.Setup, principal) with { Bump = begun.Bump, Memory = memory };
-            return await OpenAsync(prepare, (survey, space) =>
-                space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, begun.Erases)]);
-        });
+    private static SpaceRecord Replace(PoolSurvey survey, PoolCommand.BeginRestore command, CommandPlan plan)
+    {
+        var (store, options, placement) = (NamedStore.Resolve(survey, command), command.Setup.Options, plan.Placement);
+        var old = store.Space.RequireOpen();
+        if (!command.IsForced) survey.RequireStoppable(old);
+        var (best, count) = (survey.BestReportOf(old), options?.Replicas ?? old.Target.Length);
+        var space = survey.NewRecord(command, SpacePhase.Restoring).WithSettingsOf(old);
+        space = survey.WithOptions(space, options) with { Replaces = old.Id, ReplacedFigures = best.Figures };
+        placement.Release(old);
+        plan.Disk.Retire(store, command.Erases);
+        plan.Removed = (store, command.Erases ? null : survey.KeptUntil);
+        // What the space has reserved stays its own, however full the nodes are by now.
+        var grows = space.Cost > old.Cost;
+        string[] kept =
+            [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && (!grows || placement.Fits(space, node)))];
+        return !grows && kept.Length <= count && count <= old.Target.Length
+            && placement.Repair(space, kept, old.Target, count, best.UsedBytes) is [_, ..] nodes
+                ? space with { Nodes = nodes, Warnings = Placement.Shortage(nodes, count) }
+                : space with { Nodes = placement.Resize(space with { Nodes = kept }, count) };
+    }
 
     private Task<PoolResult> StepAsync(
         PoolCommand.NewSpace command, PoolCommand.Choices setup, Func<Task<PoolResult>> step) =>
-        controller.Creations.RunAsync(command.SpaceId, async () =>
+        Controller.Creations.RunAsync(command.SpaceId, async () =>
         {
             if (setup.Administrator is { } name && !Principal.IsName(name)
                 || setup.PasswordHash is { } hash && !PasswordHash.IsValid(hash))
                 throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
-            if (setup is { Administrator: not null, PasswordHash: null } && !host.Settings.Tls.On)
+            if (setup is { Administrator: not null, PasswordHash: null } && !Host.Settings.Tls.On)
                 throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
-            if (host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space)?.Phase == SpacePhase.Founding)
-                await controller.EditAsync(survey => controller.Creations.DeleteAbandoned(survey, command.Space));
+            if (Host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space)?.Phase == SpacePhase.Founding)
+                await Controller.EditAsync(survey => Controller.Creations.DeleteAbandoned(survey, command.Space));
             return await step();
         });
+
+    private async Task<PoolResult> CreateAsync(PoolCommand.Create command, Principal principal)
+    {
+        await ReserveAsync(command);
+        return await OpenAsync(PrepareOf(command.SpaceId, command.Setup, principal), (_, _) => []);
+    }
 
     private async Task<PoolResult> ReserveAsync(PoolCommand.NewSpace command)
     {
         await CheckUpgradedAsync();
-        await controller.EditAsync(
-            survey => from space in new CatalogueEditor(survey, command).Edit().Cast<SpaceRecord>()
-                      let risks = DiskForecast.Of(survey, command, [space]).Warnings
-                      select risks is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. risks] },
+        await Controller.EditAsync(
+            survey => Plan(survey, command) is ([SpaceRecord space], _, { Warnings: var risks })
+                ? [risks is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. risks] }]
+                : [],
             only: command is PoolCommand.Create ? command.SpaceId : null);
         return new PoolResult();
     }
 
+    private async Task<PoolResult> UploadAsync(PoolCommand.Upload command)
+    {
+        var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data);
+        var timeout = NodeCalls.RecordTime + TimeSpan.FromSeconds(30);
+        (await CallAsync(NewSpace(command.SpaceId).Nodes[0], upload, timeout)).OrThrow();
+        return new PoolResult();
+    }
+
+    private async Task<PoolResult> FinishAsync(PoolCommand.BeginRestore begun, Principal principal)
+    {
+        var memory = MemoryFor(await SurveyAsync(), NewSpace(begun.SpaceId));
+        var prepare = PrepareOf(begun.SpaceId, begun.Setup, principal) with { Bump = begun.Bump, Memory = memory };
+        return await OpenAsync(prepare, (survey, space) =>
+            space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, begun.Erases)]);
+    }
+
     private NodeCall.Prepare PrepareOf(Guid space, PoolCommand.Choices setup, Principal principal) => new(
-        space, 0, setup.Administrator, setup.PasswordHash, host.Root.IsAuthEnabled,
+        space, 0, setup.Administrator, setup.PasswordHash, Host.Root.IsAuthEnabled,
         principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
+
+    public SpaceRecord NewSpace(Guid id) =>
+        Host.Catalogue.Current.ById.GetValueOrDefault(id) is { Phase: not SpacePhase.Deleted } space
+            ? space
+            : throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
 
     /// <summary>The last record of the live space whose name a new one has taken.</summary>
     public static SpaceRecord Displace(PoolSurvey survey, SpaceRecord space, StoreState state, bool erases)
@@ -112,17 +137,15 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
         Kept = survey.DescribeKept(id => id == space.Replaces && id != space.Source),
     };
 
-    /// <summary>Opens a space once its replicas serve, and only then retires those that it replaces.</summary>
-    /// <param name="prepare">The call to its first node.</param>
-    /// <param name="retire">Gives their records.</param>
+    /// <summary>Opens a space once its replicas serve, and only then retires the stores that it replaces.</summary>
     public async Task<PoolResult> OpenAsync(
         NodeCall.Prepare prepare, Func<PoolSurvey, SpaceRecord, IEnumerable<SpaceRecord>> retire)
     {
         var space = NewSpace(prepare.Space);
-        var response = await CallFirstAsync(space, prepare, NodeCalls.LongWork);
+        var response = await CallAsync(space.Nodes[0], prepare, NodeCalls.RecordTime + NodeCalls.LongWork);
         var archived = response.Failure is null ? await ListArchiveAsync(space.Name) : null;
         // No client has used it, so a space that has failed to form can be deleted.
-        var after = await controller.EditAsync(survey => NewSpace(prepare.Space) switch
+        var after = await Controller.EditAsync(survey => NewSpace(prepare.Space) switch
         {
             { Phase: SpacePhase.Open } => [],
             var current when response.Failure is null => [Open(survey, current), .. retire(survey, current)],
@@ -138,7 +161,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             var warnings = Repetition(opened.Name, first, archived) is { } text
                 ? [.. opened.Warnings ?? [], text]
                 : opened.Warnings;
-            foreach (var warning in warnings ?? []) controller.Warn(opened.Name, warning);
+            foreach (var warning in warnings ?? []) Controller.Warn(opened.Name, warning);
             return opened with
             {
                 Phase = SpacePhase.Open,
@@ -168,14 +191,5 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller)
             : $"revisions or fencing tokens repeat: the cluster {first.Cluster} starts at revision {first.Revision} "
                 + $"and uid {first.Uid}, and the archive has another key space {name} up to revision "
                 + $"{others.Max(end => end.Revision)} and uid {others.Max(end => end.Uid)}";
-    }
-
-    /// <summary>Null if that fails. An archive that is down must not hold up a repair.</summary>
-    public async Task<Dictionary<Guid, StoreFigures>?> ListArchiveAsync(string name)
-    {
-        using var limit = new CancellationTokenSource(ListingTime, host.Time);
-        var listing = host.ListArchiveAsync(name, limit.Token).WaitAsync(limit.Token);
-        await ((Task)listing).ConfigureAwait(IPoolNode.Quietly);
-        return listing.IsCompletedSuccessfully ? await listing : null;
     }
 }

@@ -8,12 +8,12 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Control;
 
-/// <summary>
-/// Makes a new space from the best replica of one that has no quorum, is orphaned or is kept. The result has new ids,
-/// so it shares no peer, client or archive with replicas that may run elsewhere. An adoption is a rescue that refuses
-/// to lose a write, and an undo adopts a kept space. Thread-safe.
-/// </summary>
+/// <summary>Handles <c>space rescue</c>, <c>pool adopt</c> and <c>space undo</c>, as <see cref="Revival"/> plans them.
+/// Each makes a new space from the best replica of one that has no quorum, is orphaned or is kept. The result has new
+/// ids, so it shares no peer, client or archive with replicas that may run elsewhere. An adoption is a rescue that
+/// refuses to lose a write, and an undo adopts a kept space.</summary>
 internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Action<LoggedEvent> log)
+    : CommandHandler(host, controller)
 {
     private const int MaxAttempts = 3;
 
@@ -34,7 +34,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
             .Where(namesakes => namesakes.ToList() is [{ IsComplete: true }])
             .Select(namesakes => namesakes.Key).Except(used.Select(records => records.Key));
         var waiting = new ConcurrentQueue<string>(names);
-        _adopting = Task.WhenAll(host.StartAsync(AdoptAsync), host.StartAsync(AdoptAsync));
+        _adopting = Task.WhenAll(Host.StartAsync(AdoptAsync), Host.StartAsync(AdoptAsync));
 
         async Task AdoptAsync()
         {
@@ -42,9 +42,9 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
             {
                 try
                 {
-                    await RunAsync(new PoolCommand.Adopt(name) { Token = host.NewId(), SpaceId = host.NewId() });
+                    await RunAsync(new PoolCommand.Adopt(name) { Token = Host.NewId(), SpaceId = Host.NewId() });
                 }
-                catch (Exception e) when (!controller.Stopping.IsCancellationRequested)
+                catch (Exception e) when (!Controller.Stopping.IsCancellationRequested)
                 {
                     _problems.Report($"Cannot adopt {name} (see `recoverkv pool adopt`): {e.Message}");
                 }
@@ -52,19 +52,29 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         }
     }
 
-    public Task<PoolResult> RunAsync(PoolCommand.Revive command) =>
-        controller.Creations.RunAsync(command.SpaceId, () => ReviveAsync(command));
+    public Task<PoolResult> RunAsync(PoolCommand.Revive command) => command.IsDryRun
+        ? DryRunAsync(command with { SpaceId = Host.NewId() })
+        : Controller.Creations.RunAsync(command.SpaceId, () => ReviveAsync(command));
+
+    private async Task<PoolResult> DryRunAsync(PoolCommand.Revive command)
+    {
+        var survey = await SurveyAsync(found => command is not PoolCommand.Rescue || !found.LacksLeader(command.Space));
+        var revival = Revival.Begin(survey, command);
+        var (source, displaced) = (await CountKeysAsync(survey, revival.Source), revival.Displaced?.Info);
+        var (space, disk) = (revival with { Source = revival.Source with { Info = source } }).Plan(survey, command);
+        return DryRunResult(new(displaced, source, displaced is null ? null : survey.KeptUntil), disk, space.Warnings);
+    }
 
     private async Task<PoolResult> ReviveAsync(PoolCommand.Revive command)
     {
         // The new record stops the old replicas. Spares leave their former pool only for a command that is valid.
-        await controller.EditAsync(
+        await Controller.EditAsync(
             found => found.Catalogue.ById.ContainsKey(command.SpaceId) ? [] : [Revival.Begin(found, command).Space],
             until: found => !found.LacksLeader(command.Space));
         var space = _creation.NewSpace(command.SpaceId);
-        var survey = await controller.EditAsync(_ => []);
+        var survey = await SurveyAsync();
         if (SourceOf(survey, space) is { IsRunning: true })
-            survey = await controller.EditAsync(_ => [], adopts: true);
+            survey = await Controller.EditAsync(_ => [], adopts: true);
         if (space.Phase == SpacePhase.Open) return SpaceCreation.ResultOf(survey, space);
         try
         {
@@ -72,7 +82,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         }
         catch (SpaceException)
         {
-            await controller.EditAsync(found => found.Catalogue.ById[space.Id] is { Phase: SpacePhase.Restoring } failed
+            await Controller.EditAsync(found => found.Catalogue.ById[space.Id] is { Phase: SpacePhase.Restoring } failed
                 ? [failed.Delete()]
                 : []);
             throw;
@@ -110,8 +120,8 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         if (space.Nodes is [var first, ..] && (first != donor || space.IsLossy != loss is not null))
             throw new SpaceException(SpaceError.Unavailable, "the replicas have changed; repeat the command");
 
-        var findings = new RevivalPlan.Findings([.. found.Select(one => one.Node)], newest.Members, best.Figures, note);
-        await controller.EditAsync(now => _creation.NewSpace(space.Id) is { Nodes: [] } one ? [Place(now, one)] : []);
+        var findings = new Revival.Findings([.. found.Select(one => one.Node)], newest.Members, best.Figures, note);
+        await Controller.EditAsync(now => _creation.NewSpace(space.Id) is { Nodes: [] } one ? [Place(now, one)] : []);
         var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null)
         {
             Source = new(old, newest.View),
@@ -123,7 +133,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         SpaceRecord Place(PoolSurvey now, SpaceRecord next)
         {
             var displaced = next.Replaces == old.Id ? null : NamedStore.Live(now, now.Catalogue.ById[next.Replaces]);
-            return RevivalPlan.Of(now, command, new Revival(next, orphan.Store, displaced), findings).Space;
+            return new Revival(next, orphan.Store, displaced).Plan(now, command, findings).Space;
         }
     }
 
@@ -142,9 +152,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
 
         async Task<(string Node, Remains? Remains)> AskAsync(string node, byte[]? view)
         {
-            var response = await host.CallAsync(
-                host.Catalogue.Find(node), new NodeCall.Inspect(orphan.Space, view), NodeCalls.LongWork,
-                controller.Stopping);
+            var response = await CallAsync(node, new NodeCall.Inspect(orphan.Space, view), NodeCalls.LongWork);
             return response.Failure is { } cause
                 ? throw new SpaceException(
                     SpaceError.Unavailable, $"a replica cannot be read ({cause}); to go on without it, stop {node}")

@@ -45,7 +45,7 @@ internal static class NodeJson
                 CheckAll(space.Name, space.Nodes, space.Leaving, space.Target, space.Warnings ?? []);
                 if (space.Kept is not null) Check(space.Kept.Space);
                 if (SpaceName.Check(space.Name) is { } problem) throw new JsonException(problem);
-                if (space.Quota is < 0 or > CatalogueEditor.MaxQuota || space.Overuse > 2 * CatalogueEditor.MaxQuota)
+                if (space.Quota is < 0 or > SpaceRecord.MaxQuota || space.Overuse > 2 * SpaceRecord.MaxQuota)
                     throw new JsonException($"the quota of the key space {space.Name} is out of range");
                 break;
             case NodeCall.Sync sync:

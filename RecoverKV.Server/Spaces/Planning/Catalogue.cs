@@ -91,6 +91,8 @@ internal sealed class Catalogue
     /// <summary>The record of a replica's directory, whose name has only a part of the id.</summary>
     public SpaceRecord? FindByDirectory(SpaceRecord found) => ByDirectory[found.Directory].FirstOrDefault();
 
+    public SpaceRecord? ChangedBy(Guid token) => ById.Values.FirstOrDefault(space => space.ChangedBy == token);
+
     /// <summary>False for a record from before a repair: a node that was down may know a later one.</summary>
     public bool IsCertain(SpaceRecord space) => Version - space.Version < RepairGap;
 

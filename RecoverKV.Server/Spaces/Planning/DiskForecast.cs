@@ -1,4 +1,3 @@
-using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.Server.Spaces.Planning;
@@ -29,20 +28,12 @@ internal sealed class DiskForecast(PoolSurvey survey)
         ? [.. all.Take(MaxWarnings).Select(Warning), $"{all.Count - MaxWarnings} more kept stores may be erased"]
         : [.. all.Select(Warning)];
 
-    /// <summary>For the records of a <see cref="CatalogueEditor"/>.</summary>
-    public static DiskForecast Of(PoolSurvey survey, PoolCommand command, IEnumerable<CatalogueRecord> changes)
+    /// <summary>Counts the replicas that a changed record adds.</summary>
+    public void AddReplicasOf(SpaceRecord space)
     {
-        var (forecast, restore) = (new DiskForecast(survey), command as PoolCommand.BeginRestore);
-        foreach (var space in changes.OfType<SpaceRecord>())
-        {
-            var old = survey.Catalogue.ById.GetValueOrDefault(space.Id);
-            var bytes = old is null ? restore?.FileBytes ?? 0 : survey.BestReportOf(old).Figures?.MaxFileBytes ?? 0;
-            foreach (var node in space.Hosts.Except(old?.Hosts ?? [])) forecast.Add(node, ForReplica(bytes));
-            if (command is PoolCommand.OnSpace named && (space.Kept is not null || restore is { Replaces: true }))
-                forecast.Retire(NamedStore.Resolve(survey, named), command.IsErasure);
-        }
-
-        return forecast;
+        var old = survey.Catalogue.ById.GetValueOrDefault(space.Id);
+        var bytes = old is null ? space.ExpectedBytes : survey.BestReportOf(old).Figures?.MaxFileBytes;
+        foreach (var node in space.Hosts.Except(old?.Hosts ?? [])) Add(node, ForReplica(bytes ?? 0));
     }
 
     /// <summary>What a new replica needs: its checkpoint, and as much for the next one.</summary>

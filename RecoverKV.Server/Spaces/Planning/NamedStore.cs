@@ -29,30 +29,27 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
             : [.. stopped];
     }
 
-    /// <summary>The one store that a command means. It never guesses.</summary>
+    /// <summary>The one store that a command means, by default the live one. It never guesses.</summary>
     /// <exception cref="SpaceException">There is none, there are several, or the store is being replaced.</exception>
-    public static NamedStore Resolve(PoolSurvey survey, PoolCommand.OnSpace command)
+    public static NamedStore Resolve(
+        PoolSurvey survey, PoolCommand.OnSpace command, Predicate<NamedStore>? isEligible = null,
+        string missing = SpaceName.Unknown)
     {
-        var name = CatalogueEditor.Checked(command.Space);
+        var name = CommandChecks.ValidName(command.Space);
         var all = All(survey, name);
         if (all is [{ IsLive: true, Space: var live }, ..] && live.Replaces != Guid.Empty
             && survey.Catalogue.IsCertain(live))
-            CatalogueEditor.RequireOpen(live);
-        var found = all.FindAll(store => store.IsSubjectTo(command)
+            live.RequireOpen();
+        var found = all.FindAll(store => (isEligible?.Invoke(store) ?? store.IsLive)
             && $"{store.Info.Id}".StartsWith(command.Store ?? "", StringComparison.OrdinalIgnoreCase));
         return found switch
         {
             [] => throw new SpaceException(
                 SpaceError.NotFound,
-                Missing(command, name) + (command.Store is null ? "" : " with that cluster id")
+                $"{missing} \"{name}\"" + (command.Store is null ? "" : " with that cluster id")
                 + (all.Count > 0 ? $"; that name has {List(all)}" : "")),
             [{ Stopped.IsBeingReplaced: true }] =>
                 throw new SpaceException(SpaceError.InUse, $"the data of {name} is being taken over; wait"),
-            // Otherwise a repeated undo would undo itself.
-            [{ Info.State: StoreState.Undone }] when command is PoolCommand.Undo { Store: null } =>
-                throw new SpaceException(
-                    SpaceError.Invalid,
-                    $"the replacement of {name} has been undone; to go back to {List(found)}, name it with --cluster"),
             [var only] => only,
             _ => throw new SpaceException(
                 SpaceError.Invalid, $"{name} can mean {found.Count} stores; choose one with --cluster: {List(found)}"),
@@ -78,20 +75,4 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
                 : new KeptStore(Space with { Warnings = null }, state, survey.Now, until) { Figures = Info.Figures },
         };
     }
-
-    private static string Missing(PoolCommand command, string name) => command switch
-    {
-        PoolCommand.Undo => $"no node keeps the data of a deleted or replaced key space \"{name}\"",
-        PoolCommand.Adopt or PoolCommand.Rescue => $"no node has an orphaned key space \"{name}\"",
-        _ => $"{SpaceName.Unknown} \"{name}\"",
-    };
-
-    private bool IsSubjectTo(PoolCommand command) => command switch
-    {
-        PoolCommand.Delete delete => delete.Erases || !IsKept,
-        PoolCommand.Undo => IsKept,
-        PoolCommand.Adopt => !IsLive && !IsKept,
-        PoolCommand.Rescue rescue => IsLive ? rescue.NewName is null : !IsKept,
-        _ => IsLive,
-    };
 }

@@ -72,14 +72,7 @@ internal sealed record Orphan(SpaceRecord Space, string[] Holders, bool IsRunnin
         State = SpaceState.Unavailable,
         IsOrphaned = true,
         Cluster = Space.StoreId,
-        Options = new SpaceOptions
-        {
-            Replicas = Math.Max(Space.Target.Length, Holders.Length),
-            QuotaBytes = Space.Quota,
-            EtcdPort = Space.EtcdPort,
-            RateLimit = Space.RateLimit,
-            UserRateLimit = Space.UserRateLimit,
-        },
+        Options = SpaceDescription.OptionsOf(Space, Math.Max(Space.Target.Length, Holders.Length)),
         Replicas =
         [
             .. Holders.Union(Space.Nodes).Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo

@@ -12,14 +12,12 @@ internal sealed class Placement
     private const int DiskPerByte = 4;
 
     private readonly Dictionary<string, Node> _nodes;
-    private readonly Node[] _candidates;
+    private readonly List<Node> _candidates;
     private readonly Dictionary<Guid, SpaceRecord> _changed = [];
     private readonly Catalogue _catalogue;
     private readonly PoolSurvey _survey;
 
-    /// <param name="survey">The pool.</param>
-    /// <param name="excluded">Nodes that get nothing.</param>
-    public Placement(PoolSurvey survey, params string[] excluded)
+    public Placement(PoolSurvey survey)
     {
         (_survey, _catalogue) = (survey, survey.Catalogue);
         _nodes = survey.Nodes.Values.ToDictionary(
@@ -28,11 +26,8 @@ internal sealed class Placement
                 FreeDisk = node.Report?.DiskCapacity ?? long.MaxValue,
                 FreePlaces = node.Report?.MaxReplicas ?? int.MaxValue,
             });
-        _candidates =
-        [
-            .. _nodes.Values.Where(node => !excluded.Contains(node.Name) && survey.Nodes[node.Name].IsCandidate)
-                .OrderBy(node => node.Name, StringComparer.Ordinal),
-        ];
+        _candidates = [.. _nodes.Values.Where(node => survey.Nodes[node.Name].IsCandidate)
+            .OrderBy(node => node.Name, StringComparer.Ordinal)];
         foreach (var space in _catalogue.Spaces.Values) Count(space, 1);
     }
 
@@ -54,10 +49,7 @@ internal sealed class Placement
         public double ShareWith(long bytes) => (double)(Load + bytes) / Math.Max(Capacity, 1);
     }
 
-    /// <summary>How many nodes take replicas.</summary>
-    public int Candidates => _candidates.Length;
-
-    /// <summary>Those of them that have reached their limit of replicas.</summary>
+    /// <summary>The candidates that have reached their limit of replicas.</summary>
     public string[] AtLimit => [.. _candidates.Where(node => node.FreePlaces <= 0).Select(node => node.Name)];
 
     /// <summary>The nodes that were found to lack real memory or disk space.</summary>
@@ -67,6 +59,22 @@ internal sealed class Placement
     public IEnumerable<SpaceRecord> Changed => _changed.Values;
 
     public List<SpaceMove> Moves { get; } = [];
+
+    /// <summary>Ends a refusal for lack of capacity.</summary>
+    public string Advice => AtLimit is [_, ..] nodes
+        ? $"recoverkv.max-replicas is reached on {string.Join(", ", nodes)}, or the limit on open files; see "
+            + "`recoverkv pool list`"
+        : Short.Count > 0 ? $"the memory or disk of {string.Join(", ", Short)} is really in use"
+        : "see `recoverkv pool list`";
+
+    public static string Show(long bytes) => $"{Math.Max(bytes, 0) >> 20} MiB";
+
+    public static string QuotaHint(long? quota) => quota is null ? ""
+        : quota >= SpaceRecord.MinQuota ? $"; a quota of {quota >> 20}MiB would fit"
+        : "; no quota would fit unless the nodes are overbooked further";
+
+    public string Needs(SpaceRecord space) =>
+        $"{Show(_survey.CostOf(space).Memory)} of unreserved memory and {Show(_survey.CostOf(space).Disk)} of disk";
 
     public long FreeOn(string node) => _nodes[node].Capacity - _nodes[node].Reserved;
 
@@ -94,7 +102,7 @@ internal sealed class Placement
     public long LargestQuotaOn(string node)
     {
         var quota = 0L;
-        for (var step = CatalogueEditor.MaxQuota; step >= 1 << 20; step /= 2)
+        for (var step = SpaceRecord.MaxQuota; step >= 1 << 20; step /= 2)
         {
             if (quota + step + SpaceRecord.Overhead <= FreeOn(node) && SpaceDisk.For(quota + step) <= FreeDiskOn(node))
                 quota += step;
@@ -108,6 +116,8 @@ internal sealed class Placement
     public long? LargestQuota(int count, IEnumerable<string> staying) => _candidates
         .Where(node => node.FreePlaces > 0).Select(node => node.Name).Except(staying.Concat(Short))
         .Select(node => (long?)LargestQuotaOn(node)).OrderDescending().ElementAtOrDefault(count - 1);
+
+    public void Exclude(params string[] nodes) => _candidates.RemoveAll(node => nodes.Contains(node.Name));
 
     /// <summary>Frees what a space reserves, for its replacement.</summary>
     public void Release(SpaceRecord space) => Count(space, -1);
@@ -146,9 +156,27 @@ internal sealed class Placement
         return [.. nodes.Concat(down.Take(nodes.Count - 1)).Take(count)];
     }
 
-    /// <summary>The replica that a space can best do without.</summary>
-    public string Worst(IReadOnlyCollection<string> nodes) => nodes.MaxBy(name => (
-        !_candidates.Any(node => node.Name == name), Crowding(name, nodes), _nodes[name].ShareWith(0)))!;
+    /// <summary>The warning about a repair with too few nodes; otherwise null.</summary>
+    public static string[]? Shortage(string[] nodes, int count) => nodes.Length < count
+        ? [$"the pool has no nodes for {count} replicas; add some, and use `recoverkv space set --replicas`"]
+        : null;
+
+    /// <summary>The nodes of a space with another number of replicas.</summary>
+    public string[] Resize(SpaceRecord space, int count)
+    {
+        List<string> nodes = [.. space.Target];
+        while (nodes.Count > count) nodes.Remove(Worst(nodes));
+        while (nodes.Count < count)
+        {
+            nodes.Add(Choose(space, nodes) ?? throw new SpaceException(
+                SpaceError.NoCapacity,
+                $"{count} replicas need {count} nodes with {Needs(space)} each, but the pool has {nodes.Count} "
+                + $"({_candidates.Count} nodes are up and take replicas)"
+                + $"{QuotaHint(LargestQuota(count - space.Target.Length, space.Target))}; {Advice}"));
+        }
+
+        return [.. nodes];
+    }
 
     /// <summary>Plans to move a replica. Returns false if no node can take it.</summary>
     public bool TryMove(SpaceRecord space, string from, string? to = null)
@@ -164,7 +192,7 @@ internal sealed class Placement
 
     /// <summary>Plans the moves that spread a space over more zones, or that leave the receiving node less full than
     /// the giving one was. A replica moves once at most.</summary>
-    public void Rebalance()
+    public IEnumerable<SpaceRecord> Rebalance()
     {
         var remaining = _catalogue.Spaces.Values.Where(space => space.Phase == SpacePhase.Open)
             .OrderByDescending(space => space.Quota).SelectMany(space => space.Target.Select(node => (node, space)))
@@ -181,7 +209,13 @@ internal sealed class Placement
             var after = (Crowding(to, staying), _nodes[to].ShareWith(space.Cost + space.Cost / 2));
             if (after.CompareTo((Crowding(from.Name, staying), from.ShareWith(0))) < 0) TryMove(space, from.Name, to);
         }
+
+        return Changed;
     }
+
+    // The replica that a space can best do without.
+    private string Worst(List<string> nodes) => nodes.MaxBy(name => (
+        !_candidates.Any(node => node.Name == name), Crowding(name, nodes), _nodes[name].ShareWith(0)))!;
 
     private static int Crowding(Node node, string[] zones) => zones.AsSpan().Count(node.Zone);
 

@@ -28,12 +28,6 @@ internal static class PoolRestoration
 
     /// <summary>The record of a restored space. Its new id keeps it apart from replicas that have survived.</summary>
     public static SpaceRecord Successor(SpaceRecord old, Guid id, string[] nodes, StoreFigures start) =>
-        new(id, old.Name, SpacePhase.Open, old.Quota, nodes)
-        {
-            Figures = start,
-            Overuse = old.Overuse,
-            EtcdPort = old.EtcdPort,
-            RateLimit = old.RateLimit,
-            UserRateLimit = old.UserRateLimit,
-        };
+        new SpaceRecord(id, old.Name, SpacePhase.Open, 0, nodes) { Figures = start, Overuse = old.Overuse }
+            .WithSettingsOf(old);
 }

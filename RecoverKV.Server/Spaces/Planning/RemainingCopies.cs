@@ -7,25 +7,17 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <param name="query">Names the store.</param>
 internal sealed class RemainingCopies(PoolSurvey survey, PoolCommand.FindCopies query)
 {
-    private readonly string _name = CatalogueEditor.Checked(query.Space);
+    private readonly string _name = CommandChecks.ValidName(query.Space);
 
     /// <summary>The nodes that respond, and have not finished erasing.</summary>
-    public List<string> Unfinished
-    {
-        get
-        {
-            var erased = survey.Catalogue.ById.Values
-                .Where(space => space is { Phase: SpacePhase.Deleted, Kept: null } && space.Name == _name).ToList();
-            return
-            [
-                .. from node in survey.Nodes.Values
-                   where node.Report is { } report && erased.Exists(space => report.Version < space.Version
-                       || report.Unerased?.Contains(space.Id) == true
-                       || Array.Exists(report.Replicas, replica => replica.Space == space.Id))
-                   select node.Name,
-            ];
-        }
-    }
+    public List<string> Unfinished =>
+    [
+        .. from node in survey.Nodes.Values
+           where node.Report is { } report && survey.Catalogue.Erased.Exists(space => space.Name == _name
+               && (report.Version < space.Version || report.Unerased?.Contains(space.Id) == true
+                   || Array.Exists(report.Replicas, replica => replica.Space == space.Id)))
+           select node.Name,
+    ];
 
     /// <summary>The warning about the name's orphaned and kept stores; null if it has none.</summary>
     public string? OtherStores =>

@@ -4,30 +4,51 @@ using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>What a rescue, an adoption or an undo makes a new space from. It has no clock or I/O.</summary>
+/// <summary>The checks and the plan of a rescue, an adoption or an undo. It has no clock or I/O.</summary>
 /// <param name="Space">The new record, without nodes.</param>
 /// <param name="Source">The store whose replicas have the data.</param>
 /// <param name="Displaced">The live store that gives up the name; null if the name is free.</param>
 internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore? Displaced)
 {
+    /// <summary>What is known of the source.</summary>
+    /// <param name="Holders">The nodes with its data, the best first.</param>
+    /// <param name="Members">The size of its view.</param>
+    /// <param name="Data">Null if only the files can tell.</param>
+    /// <param name="Loss">Why writes may be missing; null if none can be.</param>
+    public sealed record Findings(string[] Holders, int Members, StoreFigures? Data, string? Loss)
+    {
+        /// <summary>Data that lives on whole needs no second copy.</summary>
+        public bool IsErasedBy(PoolCommand.Revive command) => Loss is null && command is not PoolCommand.Rescue;
+    }
+
     /// <exception cref="SpaceException">The command is refused.</exception>
     public static Revival Begin(PoolSurvey survey, PoolCommand.Revive command)
     {
-        var (source, editor) = (NamedStore.Resolve(survey, command), new CatalogueEditor(survey, command));
-        var (old, name) = (source.Space, CatalogueEditor.Checked(command.NewName ?? command.Space));
-        if (source.IsLive && survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)
+        var source = command is PoolCommand.Undo
+            ? NamedStore.Resolve(
+                survey, command, one => one.IsKept, "no node keeps the data of a deleted or replaced key space")
+            : NamedStore.Resolve(
+                survey, command, one => one.IsLive ? command is PoolCommand.Rescue { NewName: null } : !one.IsKept,
+                "no node has an orphaned key space");
+        // Otherwise a repeated undo would undo itself.
+        if (source.Info.State == StoreState.Undone && command is PoolCommand.Undo { Store: null })
+            throw CommandChecks.Invalid(
+                $"the replacement of {command.Space} has been undone; to go back to {source.Info}, name it with "
+                + "--cluster");
+        var (old, name) = (source.Space, CommandChecks.ValidName(command.NewName ?? command.Space));
+        if (source.IsLive && survey.LeaderOf(old.RequireOpen()) is not null)
             throw new SpaceException(SpaceError.Invalid, $"the key space {name} has a quorum, and needs no rescue");
         var displaced = source.IsLive ? source
             : command is PoolCommand.Undo undo ? SuccessorOf(survey, undo, old, name) : null;
-        if (displaced is null) CatalogueEditor.RequireFree(survey, name, ignoresOrphans: name == old.Name);
-        else if (command is PoolCommand.Undo { IsForced: false }) editor.RequireStoppable(displaced.Space);
+        if (displaced is null) survey.RequireFreeName(name, ignoresOrphans: name == old.Name);
+        else if (command is PoolCommand.Undo { IsForced: false }) survey.RequireStoppable(displaced.Space);
         RequireMemory(survey, source, displaced);
 
-        var space = editor.SuccessorOf(old, command) with { Name = name };
+        var space = survey.NewRecord(command, SpacePhase.Restoring).WithSettingsOf(old) with { Name = name };
         space = space with
         {
-            Quota = space.Quota > 0 ? space.Quota : CatalogueEditor.DefaultQuota,
-            EtcdPort = editor.PortProblem(space, space.EtcdPort) is null ? space.EtcdPort : 0,
+            Quota = space.Quota > 0 ? space.Quota : SpaceRecord.DefaultQuota,
+            EtcdPort = survey.PortProblem(space, space.EtcdPort) is null ? space.EtcdPort : 0,
             Source = source.IsKept ? old.Id : Guid.Empty,
             Replaces = (displaced ?? source).Space.Id,
             ReplacedFigures = displaced?.Info.Figures,
@@ -85,15 +106,83 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
         return LossOf(asked, survey, old, present, old.Nodes.Length);
     }
 
-    /// <summary>The plan as far as the survey shows it.</summary>
-    public RevivalPlan Plan(PoolSurvey survey, PoolCommand.Revive command)
+    /// <summary>The plan as far as the survey shows it. The command plans again once it has read the files.</summary>
+    public (SpaceRecord Space, DiskForecast Disk) Plan(PoolSurvey survey, PoolCommand.Revive command)
     {
         var (holders, old, data) = (HoldersIn(survey), Source.Space, Source.Info.Figures);
         // A node that has lost its disk has a directory again, but one that is far too small for the data.
         var filled = Array.FindAll(
             holders, node => Source.IsLive || !(survey.DiskBytesOf(old, node) < data?.UsedBytes / 4));
         var loss = Forecast(survey, command) ?? LossOf(null, survey, old, filled.Length, old.Nodes.Length);
-        return RevivalPlan.Of(survey, command, this, new(filled, holders.Length, data, loss));
+        return Plan(survey, command, new Findings(filled, holders.Length, data, loss));
+    }
+
+    /// <summary>Where the replicas go, and what that does to the disks.</summary>
+    /// <exception cref="SpaceException">An undo does not fit, or would evict another store.</exception>
+    public (SpaceRecord Space, DiskForecast Disk) Plan(PoolSurvey survey, PoolCommand.Revive command, Findings found)
+    {
+        var (old, used) = (Source.Space, found.Data?.UsedBytes ?? 0);
+        var count = old.Target.Length > 0 ? old.Target.Length : found.Members;
+        var quota = old.Quota > 0 ? old.Quota : Math.Max(SpaceRecord.MinQuota, 2 * used);
+        var space = (Space with { Quota = quota, ExpectedBytes = found.Data?.MaxFileBytes }).Using(used);
+        var placement = new Placement(survey);
+        if (Displaced?.Space is { } live && survey.Catalogue.IsCurrent(live)) placement.Release(live);
+        var holders = found.Holders
+            .Where((node, rank) => rank == 0 || survey.Nodes.GetValueOrDefault(node)?.IsCandidate == true);
+        // The missing nodes of a rescue are lost, and those of an undo may be only down.
+        var nodes = placement.Repair(space, holders, command is PoolCommand.Undo ? old.Target : [], count, used);
+        var disk = ForecastDisk(survey, found, nodes, found.IsErasedBy(command));
+        if (Source.IsKept) RequireDiskSpace(survey, found, disk);
+        string?[] notes =
+        [
+            found.Loss, .. Placement.Shortage(nodes, count) ?? [],
+            space.EtcdPort != old.EtcdPort ? $"its etcd port {old.EtcdPort} is taken, so it has none" : null,
+            .. disk.Warnings,
+        ];
+        space = space with { Nodes = nodes, IsLossy = found.Loss is not null, Warnings = [.. notes.OfType<string>()] };
+        return (space, disk);
+    }
+
+    private DiskForecast ForecastDisk(PoolSurvey survey, Findings found, string[] nodes, bool erases)
+    {
+        var disk = new DiskForecast(survey);
+        var bytes = found.Data?.MaxFileBytes ?? found.Holders.Max(node => survey.DiskBytesOf(Source.Space, node)) ?? 0;
+        foreach (var node in nodes.Union(found.Holders))
+        {
+            var replica = nodes.Contains(node) ? DiskForecast.ForReplica(bytes) : 0;
+            var files = found.Holders.Contains(node) ? survey.DiskBytesOf(Source.Space, node) ?? 3 * bytes : 0;
+            // Each holder reads a copy of its files. Nothing gives way during an undo, so there only the outcome
+            // counts. A node of 0.5.0 always makes room for two copies.
+            disk.Add(
+                node,
+                survey.Nodes.GetValueOrDefault(node)?.Report?.Free.Volume is null ? Math.Max(replica, 2 * files)
+                : Source.IsKept ? replica - (erases ? files : 0)
+                : Math.Max(replica, files));
+        }
+
+        disk.Retire(Source, erases);
+        if (Displaced is not null && Displaced.Space.Id != Source.Space.Id) disk.Retire(Displaced, erases: false);
+        return disk;
+    }
+
+    private void RequireDiskSpace(PoolSurvey survey, Findings found, DiskForecast disk)
+    {
+        if (disk.Evicted.Find(store => store.Id != Source.Info.Id) is { Nodes: [var first, ..] } other)
+            throw Refusal(first, disk.MissingOn(first), $"without erasing the data of {other.Name}/{other.Id}");
+        foreach (var node in found.Holders)
+        {
+            // The best holder also writes a backup, and restores it.
+            var copies = Math.Max(
+                survey.DiskBytesOf(Source.Space, node) ?? 0,
+                node == found.Holders[0] ? 2 * (found.Data?.UsedBytes ?? 0) : 0);
+            if (copies - survey.Nodes.GetValueOrDefault(node)?.Report?.Free.Volume is > 0 and var missing)
+                throw Refusal(node, missing, "from a working copy");
+        }
+
+        SpaceException Refusal(string node, long missing, string how) => new(
+            SpaceError.NoCapacity,
+            $"{node} lacks {(missing >> 20) + 1} MiB of disk space to bring {Source.Space.Name} back {how}; free that "
+            + "much, move a space off it, or give up another store with `recoverkv space delete --erase`");
     }
 
     private string[] HoldersIn(PoolSurvey survey) =>
@@ -106,7 +195,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
     private static NamedStore? SuccessorOf(PoolSurvey survey, PoolCommand.Undo command, SpaceRecord old, string name)
     {
         if (!survey.Catalogue.Spaces.TryGetValue(name, out var live)) return null;
-        var (store, ancestor) = (NamedStore.Live(survey, CatalogueEditor.RequireOpen(live)), live);
+        var (store, ancestor) = (NamedStore.Live(survey, live.RequireOpen()), live);
         for (HashSet<Guid> seen = []; ancestor is not null && ancestor.Replaces != old.Id && seen.Add(ancestor.Id);)
             ancestor = survey.Catalogue.ById.GetValueOrDefault(ancestor.Replaces);
         if (ancestor?.Replaces != old.Id || live.Source == old.Id)

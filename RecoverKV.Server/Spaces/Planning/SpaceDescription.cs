@@ -31,14 +31,7 @@ internal static class SpaceDescription
                 : replicas.TrueForAll(replica => replica.IsServing) ? SpaceState.Ready
                 : SpaceState.Degraded,
             Cluster = best.Cluster == Guid.Empty ? space.Cluster : best.Cluster,
-            Options = new SpaceOptions
-            {
-                Replicas = space.Target.Length,
-                QuotaBytes = space.Quota,
-                EtcdPort = space.EtcdPort,
-                RateLimit = space.RateLimit,
-                UserRateLimit = space.UserRateLimit,
-            },
+            Options = OptionsOf(space, space.Target.Length),
             HasFigures = best.Epoch > 0,
             UsedBytes = best.UsedBytes,
             // A replica that has not measured its files reports 0.
@@ -56,6 +49,18 @@ internal static class SpaceDescription
             Replicas = replicas,
         };
     }
+
+    public static SpaceInfo Describe(this PoolSurvey survey, string name) =>
+        survey.DescribeAll().Find(space => space.Name == name) ?? survey.Describe(survey.Catalogue.RequireSpace(name));
+
+    public static SpaceOptions OptionsOf(SpaceRecord space, int replicas) => new()
+    {
+        Replicas = replicas,
+        QuotaBytes = space.Quota,
+        EtcdPort = space.EtcdPort,
+        RateLimit = space.RateLimit,
+        UserRateLimit = space.UserRateLimit,
+    };
 
     /// <summary>The deleted and replaced stores whose records have certain ids.</summary>
     public static List<StoreInfo> DescribeKept(this PoolSurvey survey, Func<Guid, bool> isWanted) =>

@@ -35,6 +35,8 @@ internal sealed record KeptStore(SpaceRecord Space, StoreState State, DateTimeOf
 /// <param name="Nodes">The nodes that should be its members.</param>
 internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long Quota, string[] Nodes) : CatalogueRecord
 {
+    public const long MinQuota = 16L << 20, DefaultQuota = 1L << 30, MaxQuota = 1L << 40;
+
     /// <summary>The memory of a replica without data.</summary>
     public const long Overhead = 4 * 1024 * 1024;
 
@@ -101,6 +103,15 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
 
     /// <summary>The record that reserves at least so much, in whole MiB so that it changes seldom.</summary>
     internal SpaceRecord Using(long bytes) => this with { Overuse = bytes > Quota ? ((bytes >> 20) + 1) << 20 : 0 };
+
+    /// <summary>This record with the settings that a space inherits from its predecessor.</summary>
+    internal SpaceRecord WithSettingsOf(SpaceRecord old) => this with
+    {
+        Quota = old.Quota,
+        EtcdPort = old.EtcdPort,
+        RateLimit = old.RateLimit,
+        UserRateLimit = old.UserRateLimit,
+    };
 
     /// <summary>The record that takes its place when it is erased.</summary>
     internal SpaceRecord Delete() =>

@@ -16,7 +16,7 @@ public sealed partial class BoundariesSpec
             + "Server/ActorApi/SpaceStores.cs Server/Etcd/EtcdEndpoint.cs Server/Http/Console/SpaceConsoles.cs",
             "They route a client by the name that it gives, and the catalogue does not list this one."),
         new("Actors/Network/OutdatedPeers.cs", "A node's handshake marks its release in the field for a key space."),
-        new("Server/Spaces/Planning/CatalogueEditor.cs Server/Spaces/Hosting/SpaceFiles.cs",
+        new("Server/Spaces/Planning/CommandChecks.cs Server/Spaces/Hosting/SpaceFiles.cs",
             "No other space may take its name."),
         new("Server/Spaces/Planning/Impact.cs Server/Spaces/Hosting/NodeReporter.cs Server/Monitoring/SpaceGauges.cs",
             "Plans and reports add it to the spaces of the catalogue."),

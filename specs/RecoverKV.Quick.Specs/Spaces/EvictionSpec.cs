@@ -54,8 +54,7 @@ public sealed class EvictionSpec
 
     private static string Evicted(int surplus, PoolCommand command)
     {
-        var survey = Survey(surplus, 100);
-        var forecast = DiskForecast.Of(survey, command, new CatalogueEditor(survey, command).Edit());
+        var forecast = Plans.Of(Survey(surplus, 100), command).Disk;
         return string.Join(' ', forecast.Evicted.Select(store => store.Name));
     }
 

@@ -107,7 +107,7 @@ public sealed class HealthSpec
         Assert.Contains(command, JournalFile.HowToStartOver(path), StringComparison.Ordinal);
 
     private static SpaceRecord Space(string name, params string[] nodes) =>
-        new(Guid.NewGuid(), name, SpacePhase.Open, CatalogueEditor.MinQuota, nodes);
+        new(Guid.NewGuid(), name, SpacePhase.Open, SpaceRecord.MinQuota, nodes);
 
     private static ReplicaReport Leading(SpaceRecord space) =>
         new(space.Id) { Epoch = 1, IsServing = true, Leads = true, Members = space.Nodes };

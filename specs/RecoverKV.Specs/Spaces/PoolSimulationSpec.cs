@@ -81,7 +81,7 @@ public sealed class PoolSimulationSpec
         var report = new NodeReport(0, "", 1L << 40, 0, [], []) { Free = new(1 << 30, 1 << 30) };
         var node = new SurveyedNode(new("n1", "n1:1", ""), true, report);
         var restore = new PoolCommand.BeginRestore("a");
-        var changes = new CatalogueEditor(new(Catalogue.Empty, [node]), restore with { FileBytes = 10 << 20 }).Edit();
+        var changes = Plans.Of(new(Catalogue.Empty, [node]), restore with { FileBytes = 10 << 20 }).Changes;
 
         var catalogue = Catalogue.Empty.With(Catalogue.Empty.Next(Guid.NewGuid(), changes));
 

@@ -55,16 +55,16 @@ public sealed class ReservationsSpec
     {
         var drain = new PoolCommand.Drain("n1");
 
-        Assert.Equal(2, new CatalogueEditor(Survey(Plenty, Plenty, 20 * MiB), drain).Edit().Count);
+        Assert.Equal(2, Plans.Of(Survey(Plenty, Plenty, 20 * MiB), drain).Changes.Count);
         Assert.Contains(
             "of n4 is really in use",
-            Assert.Throws<SpaceException>(new CatalogueEditor(Survey(Plenty, Plenty, 9 * MiB), drain).Edit).Message);
+            Assert.Throws<SpaceException>(() => Plans.Of(Survey(Plenty, Plenty, 9 * MiB), drain)).Message);
     }
 
     private static SpaceOptions Quota(long mebibytes) => new() { QuotaBytes = mebibytes * MiB };
 
     private static SpaceRecord Edit(PoolSurvey survey, PoolCommand command) =>
-        (SpaceRecord)new CatalogueEditor(survey, command).Edit().Single();
+        (SpaceRecord)Plans.Of(survey, command).Changes.Single();
 
     private static PoolSurvey Survey(long memory, long disk, long freeMemory, string down = "")
     {

@@ -41,15 +41,15 @@ internal sealed class SimulatedPool
 
     public List<SpaceMove> Run(PoolCommand command)
     {
-        var editor = new CatalogueEditor(Survey(), command);
-        Commit(editor.Edit());
+        var plan = Plans.Of(Survey(), command);
+        Commit(plan.Changes);
         foreach (var space in Spaces.Where(space => space.Phase == SpacePhase.Founding))
         {
             SetMembers(space, space.Nodes);
             Commit([space with { Phase = SpacePhase.Open }]);
         }
 
-        return editor.Moves;
+        return plan.Placement.Moves;
     }
 
     public PoolSurvey Survey()
