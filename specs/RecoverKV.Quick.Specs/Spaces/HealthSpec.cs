@@ -100,6 +100,18 @@ public sealed class HealthSpec
     }
 
     [Theory]
+    [InlineData("s3://b/prod", "s3://b/prod")]
+    [InlineData("/mnt/Ann's archive", @"'/mnt/Ann'\''s archive'")]
+    public void An_erasure_prints_a_purge_command_that_can_be_pasted(string location, string argument)
+    {
+        var store = Guid.NewGuid();
+        var copies = new RemainingCopies(Survey(Report), new PoolCommand.FindCopies("shop", []));
+        Assert.EndsWith(
+            $"run: recoverkv archive purge {argument} --space shop --confirm shop --cluster {store}",
+            Assert.Single(copies.InArchive(location, [store])), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("data/journal", "`recoverkv rescue`")]
     [InlineData("spaces/node1/journal", "`recoverkv rescue`")]
     [InlineData("data/spaces/shop.0123456789ab/journal", "`recoverkv space rescue shop`")]

@@ -52,7 +52,8 @@ public sealed class PoolHealthSpec
             var (code, _, error) = await pool.RunAsync($"space delete shop --erase --timeout 30 {option}");
             Assert.Equal(0, code);
             Assert.Contains("a copy of shop remains on node3,", error);
-            Assert.Contains($"archive purge URL --space shop --confirm shop --cluster {store}", error);
+            Assert.Contains(
+                $"archive purge {folder.Path} --space shop --confirm shop --cluster {store}", error.Replace("'", ""));
         }
 
         await UntilAsync(pool, "space list --deleted", "not checked for deleted or erased data: node3");
