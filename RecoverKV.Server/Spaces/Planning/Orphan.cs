@@ -17,6 +17,8 @@ internal sealed record OrphanReport(SpaceRecord Space, bool IsRunning, long? Byt
 /// <param name="IsBeingReplaced">Whether a new space is about to take its place.</param>
 internal sealed record Orphan(SpaceRecord Space, string[] Holders, bool IsRunning, bool IsBeingReplaced)
 {
+    private const string Absent = "it is not in this pool, or has no replica";
+
     /// <summary>Whether an adoption can neither lose a write nor interrupt a client.</summary>
     public bool IsComplete => !IsRunning && Space is { Phase: SpacePhase.Open, Nodes: [_, ..] }
         && !Space.Nodes.Except(Holders).Any();
@@ -33,6 +35,8 @@ internal sealed record Orphan(SpaceRecord Space, string[] Holders, bool IsRunnin
             KeptUntil = Kept?.Until,
         },
         this);
+
+    private string[] Nodes => [.. Holders.Union(Space.Nodes).Order(StringComparer.Ordinal)];
 
     /// <summary>All stores with stopped replicas, the latest first.</summary>
     public static List<Orphan> Collect(PoolSurvey survey)
@@ -75,13 +79,20 @@ internal sealed record Orphan(SpaceRecord Space, string[] Holders, bool IsRunnin
         Options = SpaceDescription.OptionsOf(Space, Math.Max(Space.Target.Length, Holders.Length)),
         Replicas =
         [
-            .. Holders.Union(Space.Nodes).Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo
+            .. Nodes.Select(node => new SpaceReplicaInfo
             {
                 Node = node,
                 Problem = Holders.Contains(node)
-                    ? "the catalogue does not list this replica; see `recoverkv pool adopt`"
-                    : "it is not in this pool, or has no replica",
+                    ? $"the catalogue does not list this replica; {Advice(Holders.Length, Nodes.Length)}"
+                    : Absent,
             }),
         ],
     };
+
+    public static string AdviceOn(SpaceInfo orphan) =>
+        Advice(orphan.Replicas.Count(replica => replica.Problem != Absent), orphan.Replicas.Count);
+
+    // An adoption needs a majority of the replicas.
+    private static string Advice(int present, int all) => 2 * present > all ? "see `recoverkv pool adopt`"
+        : $"only {present} of its {all} replicas are present; add its nodes, or see `recoverkv space rescue`";
 }

@@ -35,8 +35,7 @@ internal static class SurveyFaults
             .Select(replica => $"{replica.Node}: {replica.Problem}").FirstOrDefault();
         var hasOtherProblem =
             cause is not null && space is { State: SpaceState.Ready, IsFull: false, IsArchiveBehind: false };
-        if (space.IsOrphaned)
-            yield return new(PoolFaultKind.SpaceOrphaned, space.Name, "see `recoverkv pool adopt`");
+        if (space.IsOrphaned) yield return new(PoolFaultKind.SpaceOrphaned, space.Name, Orphan.AdviceOn(space));
         else if (space.State == SpaceState.Unavailable)
             yield return new(PoolFaultKind.SpaceUnavailable, space.Name, cause);
         else if (space.MissingReplicas > 0 || hasOtherProblem)

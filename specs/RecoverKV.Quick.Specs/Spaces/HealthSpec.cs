@@ -112,6 +112,17 @@ public sealed class HealthSpec
     }
 
     [Theory]
+    [InlineData("a", "see `recoverkv pool adopt`")]
+    [InlineData("a x", "only 1 of its 2 replicas are present; add its nodes, or see `recoverkv space rescue`")]
+    [InlineData("a x y", "only 1 of its 3 replicas are present; add its nodes, or see `recoverkv space rescue`")]
+    public void Adoption_is_advised_only_for_an_orphan_with_a_majority(string nodes, string advice)
+    {
+        var list = List(Survey(Report with { Orphans = [new(Space("shop", nodes.Split(' ')), IsRunning: false)] }));
+        Assert.Contains($"key space shop is orphaned: {advice}", Health.Of(Overview(Figures), list).Reasons);
+        Assert.EndsWith(advice, list.Spaces![0].Replicas[0].Problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("data/journal", "`recoverkv rescue`")]
     [InlineData("spaces/node1/journal", "`recoverkv rescue`")]
     [InlineData("data/spaces/shop.0123456789ab/journal", "`recoverkv space rescue shop`")]
