@@ -5,6 +5,7 @@ using RecoverKV.Client;
 using RecoverKV.Host.Commands.Spaces;
 using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Host.Commands;
 
@@ -178,7 +179,7 @@ internal static class SpaceText
     private static string Figure(SpaceInfo space, string text) => space.HasFigures ? text : Unknown;
 
     private static (string, string?) NoteOn(SpaceInfo space) => (space.Name,
-        space.IsOrphaned ? $"the catalogue does not list it; see `recoverkv pool adopt`. Its ID is {space.Cluster}"
+        space.IsOrphaned ? $"the catalogue does not list it; {Orphan.AdviceOn(space)}. Its ID is {space.Cluster}"
         : space.IsArchiveBehind ? "its archive lacks recent writes"
         : null);
 
