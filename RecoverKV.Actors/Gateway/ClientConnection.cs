@@ -8,23 +8,21 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Gateway;
 
-/// <summary>A client, as the gateway and the replica see it: what they tell it goes over its connection.
-/// Thread-safe.</summary>
+/// <summary>A native client as an actor reference: a message to it is written to its socket. Thread-safe.</summary>
 internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkListener
 {
-    /// <summary>With so many bytes of answers waiting, reads of this client are answered later; and nothing more is
-    /// taken from it with a quarter of them.</summary>
+    /// <summary>With this many bytes of unsent responses, the client must repeat its reads. At a quarter of it, the
+    /// node stops reading its requests.</summary>
     internal const int Enough = 8 * 1024 * 1024;
 
-    /// <summary>R14: with so many bytes waiting, changes are told later.</summary>
+    /// <summary>R14: with this many unsent bytes, watch events are held back.</summary>
     internal const int EnoughChanges = 1024 * 1024;
 
     private const int SmallAnswer = 16 * 1024;
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Who takes nothing for so long, or does not come to the end of a message, is gone or means no good; in
-    /// milliseconds.</summary>
+    /// <summary>A client that reads nothing, or leaves a message unfinished, is closed after so many ms.</summary>
     internal const long Timeout = 30_000;
 
     private static long s_last;
@@ -41,14 +39,13 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private volatile bool _isLoggingIn;
     private volatile bool _hasCalled;
 
-    // What waited for it when it was looked at last, and since when no less did.
+    // The unsent bytes at the last sweep, and since when they have not decreased.
     private long _untaken;
     private long _untakenSince;
 
-    /// <summary>Told to the gateway in the name of a client that had watches, when its connection has ended.</summary>
+    /// <summary>Sent to the gateway when the connection of a client with watches has ended.</summary>
     internal sealed class Gone
     {
-        /// <summary>The only one.</summary>
         public static readonly Gone Instance = new();
     }
 
@@ -63,22 +60,17 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         Path = new RootActorPath(Address.AllSystems) / "clients" / number;
     }
 
-    /// <inheritdoc/>
     public override ActorPath Path { get; }
 
-    /// <inheritdoc/>
     public override IActorRefProvider Provider { get; }
 
-    /// <inheritdoc/>
     public Principal Principal => _principal;
 
-    /// <inheritdoc/>
     public string From => _from;
 
-    /// <summary>When a message of it came last, in milliseconds.</summary>
+    /// <summary>When its last message arrived, in milliseconds.</summary>
     internal long HeardAt => Volatile.Read(ref _heardAt);
 
-    /// <inheritdoc/>
     public Task? Pause => _link.Pending > Enough / 4 ? TakenAsync() : null;
 
     internal void Begin(IActorRef gateway)
@@ -97,14 +89,13 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         if (_hasCalled) Tell(view, ActorRefs.NoSender);
     }
 
-    /// <summary>How many bytes of answers wait for it.</summary>
+    /// <summary>The bytes of unsent responses.</summary>
     internal long Pending => _link.Pending;
 
-    /// <summary>R14: whether it takes changes now.</summary>
+    /// <summary>R14: whether it can take more watch events now.</summary>
     internal bool TakesChanges => _link.Pending < EnoughChanges && _context.HasRoom(EnoughChanges);
 
-    /// <summary>Ends it if a message has begun long ago that is not there completely, whether or not more of it comes;
-    /// or if it watches and takes nothing.</summary>
+    /// <summary>Closes the connection if the client has exceeded the <see cref="Timeout"/>.</summary>
     internal void Sweep(long now)
     {
         var pending = _link.Pending;
@@ -122,7 +113,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         _link.Close();
     }
 
-    /// <summary>Ends it at once, for the memory that it holds.</summary>
+    /// <summary>Closes the connection to free its memory.</summary>
     internal void GiveUp()
     {
         _context.Warn(
@@ -131,13 +122,12 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         _link.Close();
     }
 
-    /// <summary>Whether an answer of so many bytes may be added to what waits for it.</summary>
+    /// <summary>Whether a response of this size may be added to its unsent ones.</summary>
     internal bool MayAnswer(long bytes) => _link.Pending + bytes <= Enough && _context.HasRoom(bytes);
 
     /// <summary>Whether all clients together have memory for one more answer. Small ones always fit.</summary>
     internal bool HasMemoryFor(long bytes) => bytes <= SmallAnswer || _context.HasRoom(bytes);
 
-    /// <inheritdoc/>
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not IClientMessage answer) return;
@@ -205,7 +195,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         Tell(login.Reply, ActorRefs.NoSender);
     }
 
-    /// <summary>Until it has taken most of its answers.</summary>
+    /// <summary>Waits until the client has read most of its responses.</summary>
     private async Task TakenAsync()
     {
         var since = Environment.TickCount64;

@@ -12,7 +12,7 @@ namespace RecoverKV.Actors.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Effect
 {
-    /// <summary>Append the fact to the journal and report it with <see cref="ReplicaCore.Persisted"/>.</summary>
+    /// <summary>Append the event to the journal and report it with <see cref="ReplicaCore.Persisted"/>.</summary>
     public sealed record Journal(long Number, Fact Fact) : Effect;
 
     /// <summary>Send a message to a node; never to this one.</summary>
@@ -72,7 +72,7 @@ public abstract record Effect
     /// <summary>Answer a question about leases.</summary>
     public sealed record AnswerLeases(ICaller Caller, LeaseReply Reply) : Effect;
 
-    /// <summary>Tell of a watch.</summary>
+    /// <summary>Send the events or the status of a watch.</summary>
     public sealed record AnswerWatch(ICaller Caller, WatchAnswer Answer) : Effect;
 
     /// <summary>R6: read facts from the journal, and hand them to <see cref="ReplicaCore.JournalRead"/>.</summary>
@@ -82,8 +82,8 @@ public abstract record Effect
     /// <param name="LastFact">The last fact to read.</param>
     public sealed record ServeFromJournal(NodeId To, Fetch Request, long FirstFact, long LastFact) : Effect;
 
-    /// <summary>R10: the journal may forget all facts below a number. From now on a start needs a checkpoint that has
-    /// all entries up to <paramref name="To"/>.</summary>
+    /// <summary>R10: the journal may truncate all events below a number. From now on a start needs a checkpoint that
+    /// has all entries up to <paramref name="To"/>.</summary>
     public sealed record Forget(long Before, Uid To) : Effect;
 
     /// <summary>R10: read the next parts of the checkpoint on the disk, which must be of the uid asked for, and hand
@@ -109,11 +109,11 @@ public abstract record Effect
     /// <summary>R4: call <see cref="ReplicaCore.ApplyMore"/> after the inputs that are waiting.</summary>
     internal sealed record ApplyMore : Effect;
 
-    /// <summary>R11: this replica's disk lost facts that it had vouched for. It must stop for good; the node starts
-    /// over with an empty data folder and a new incarnation.</summary>
+    /// <summary>R11: this replica's disk lost events that it had acknowledged. It must stop for good; the node starts
+    /// over with an empty data directory and a new incarnation.</summary>
     public sealed record StartOver(string Reason) : Effect;
 
-    /// <summary>R8: the replica has left in good order; its process may end.</summary>
+    /// <summary>R8: the replica has left gracefully; its process may end.</summary>
     public sealed record Left : Effect;
 
     /// <summary>Log a problem that only an operator can solve. Warnings with the same text are equal.</summary>

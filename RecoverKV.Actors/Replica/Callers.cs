@@ -8,21 +8,19 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// Clients that wait for answers, and what is to be said to them: the answers of one step go to each client as few
-/// messages, each within the frame. Values are slices of the state until they are encoded, so that what may become
-/// large are the messages: a step makes no more than <see cref="StepBytes"/> of answers to reads for one client, who
-/// then asks again. Used by one actor.
+/// The clients that wait for responses. The responses to one input go to each client in as few messages as the frame
+/// size allows. Values cost memory only once they are encoded, so a client gets at most <see cref="StepBytes"/> of read
+/// responses for one input, and repeats the other reads. Used by one actor.
 /// </summary>
 internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
 {
-    /// <summary>The most bytes of answers to reads of one client in one step.</summary>
     internal const long StepBytes = 8L * 1024 * 1024;
 
     private const int MaxCallers = 10_000;
-    private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
     private readonly Dictionary<(IActorRef Link, Principal? For), Caller> _callers = [];
     private readonly List<Caller> _waiting = [];
-    private TimeSpan _forgetAt;
+    private TimeSpan _evictAt;
 
     private sealed class Caller(IActorRef client) : ICaller
     {
@@ -40,17 +38,14 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
             Link is not (ClientConnection { TakesChanges: false } or LocalConnection { TakesChanges: false });
     }
 
-    /// <summary>The caller that stands for a client.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="now">The local clock.</param>
-    /// <param name="appliedBy"><see cref="ForwardedWrites.AppliedBy"/> of its latest message.</param>
+    /// <summary>The caller that stands for a client, which has just sent a message.</summary>
     public ICaller Of(IActorRef client, TimeSpan now, string? appliedBy = null)
     {
         var key = ForwardedSender.KeyOf(client);
         if (!_callers.TryGetValue(key, out var caller))
         {
-            // Who is forgotten is simply made anew; who waits for an answer is known to those who will give it.
-            if (_callers.Count >= MaxCallers) Forget(_ => true);
+            // Evicting is safe: pending requests keep their own reference to the caller.
+            if (_callers.Count >= MaxCallers) Evict(_ => true);
             _callers.Add(key, caller = new Caller(client));
         }
 
@@ -64,18 +59,19 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     /// <summary>Where a caller is, as the audit log shows it.</summary>
     public static string OriginOf(ICaller caller) => IConnection.OriginOf(((Caller)caller).Client);
 
-    /// <summary>Forgets, from time to time, the clients that have been silent for long.</summary>
+    /// <summary>Periodically evicts idle clients.</summary>
     public void Tick(TimeSpan now)
     {
-        if (now < _forgetAt) return;
-        _forgetAt = now + Forgotten / 3;
-        ForgetSilentSince(now - Forgotten);
+        if (now < _evictAt) return;
+        _evictAt = now + IdleTime / 3;
+        EvictIdleSince(now - IdleTime);
     }
 
-    private void ForgetSilentSince(TimeSpan since) => Forget(c => c.UsedAt < since);
+    // A separate method, so that a tick allocates no closure.
+    private void EvictIdleSince(TimeSpan since) => Evict(c => c.UsedAt < since);
 
     // A client that holds anything stays. As a new caller it would lose its watches and get a second share.
-    private void Forget(Func<Caller, bool> isOld)
+    private void Evict(Func<Caller, bool> isOld)
     {
         foreach (var (client, caller) in _callers)
         {
@@ -96,25 +92,22 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         return gone;
     }
 
-    /// <summary>The replica stops: who watches must go on elsewhere.</summary>
+    /// <summary>The replica stops, so its watches must continue on another node.</summary>
     public void EndWatches(IActorRef sender)
     {
         foreach (var caller in _callers.Values.Where(c => c.Share.Watches > 0))
             caller.Client.Tell(new WatchReplies([new WatchAnswer(0, WatchStatus.NotAlive, [], 0)]), sender);
     }
 
-    /// <summary>Keeps what is told of a watch until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, WatchAnswer answer) =>
         Waiting(Audited(to, answer.Error, answer.Text)).Watches.Add(answer);
 
-    /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, WriteAnswer answer) =>
         Waiting(Audited(to, answer.Error, answer.Text)).Writes.Add(answer);
 
-    /// <summary>The same for one of the <see cref="HeldRefusals"/>.</summary>
+    /// <summary>For one of the <see cref="HeldRefusals"/>.</summary>
     public void AnswerWithoutAudit(ICaller to, WriteAnswer answer) => Waiting((Caller)to).Writes.Add(answer);
 
-    /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, ReadAnswer answer)
     {
         var caller = Waiting(Audited(to, answer.Error, answer.Text));
@@ -129,7 +122,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         caller.Reads.Add(answer);
     }
 
-    // What waits in its connection already counts, too.
+    // The bytes that already wait in the client's connection count too.
     private static bool MayAnswer(Caller caller, long bytes)
     {
         if (caller.ReadBytes == 0) return caller.Link is not ClientConnection first || first.HasMemoryFor(bytes);
@@ -137,7 +130,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         return bytes <= StepBytes && (caller.Link is not ClientConnection connection || connection.MayAnswer(bytes));
     }
 
-    /// <summary>A page with a single item may be too large, if the node took larger values once.</summary>
+    /// <summary>A page with a single item may be too large, if the value was stored under a higher limit.</summary>
     public ScanReply Fit(ScanReply page)
     {
         // The two values of a change may fill the whole frame.
@@ -167,7 +160,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     public void Send(ICaller to, LeaseReply reply, IActorRef sender) =>
         Audited(to, reply.Error, reply.Text).Client.Tell(reply, sender);
 
-    /// <summary>Sends all kept answers; the view goes with those that need it.</summary>
+    /// <summary>Sends what the Answer methods have collected. A redirect includes the view.</summary>
     public void Flush(Func<ClusterView> view, IActorRef sender)
     {
         foreach (var caller in _waiting)
@@ -276,8 +269,8 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         return size;
     }
 
-    // A write that is done must be answered: what it replaced is left out. What a transaction has read was cut to the
-    // size of a message by itself, without what is around it, for which messages have room.
+    // An applied write must be answered, so its previous values are omitted. A transaction has already limited what it
+    // read to the size of a message, and a frame has space for the overhead.
     private WriteAnswer Fit(WriteAnswer answer) => answer.Transaction switch
     {
         null => answer with { Previous = [], PreviousOmitted = true },

@@ -12,7 +12,7 @@ namespace RecoverKV.Actors.Replica;
 /// reports the result. Only the replica's actor uses it.
 /// </summary>
 internal sealed class DiskSpaceMonitor(
-    ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, SpaceRuntime runtime,
+    ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota quota, SpaceRuntime runtime,
     IActorRef self, ILoggingAdapter log)
 {
     // A key space can write its whole share within an interval, so it also checks after each such part of it.
@@ -25,11 +25,11 @@ internal sealed class DiskSpaceMonitor(
 
     private TimeSpan _begunAt = Times.Never;
     private long _dueAtBytes = long.MaxValue;
-    private bool _isLooking;
+    private bool _isChecking;
     private string? _full;
     private string? _failure;
 
-    /// <summary>What was seen.</summary>
+    /// <summary>The result of a check.</summary>
     public sealed record Seen(
         string? Full, string? Deleted = null, Exception? Failure = null, long MaxBytes = long.MaxValue,
         bool LacksCheckpoint = false, (long Used, long Limit) Size = default);
@@ -38,14 +38,14 @@ internal sealed class DiskSpaceMonitor(
     public (long Used, long Limit) Size { get; private set; }
 
     /// <inheritdoc cref="DiskQuota.MaxHistoryBytes"/>
-    public long MaxHistoryBytes => room.MaxHistoryBytes;
+    public long MaxHistoryBytes => quota.MaxHistoryBytes;
 
     /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
     public void Tick(TimeSpan now, bool isIdle)
     {
         var interval = isIdle ? runtime.DiskChecks.Idle : core.IsDiskFull ? WhileFull : runtime.DiskChecks.Busy;
-        if (_isLooking || now < _begunAt + interval && core.State.AppliedBytes < _dueAtBytes) return;
-        (_isLooking, _begunAt) = (true, now);
+        if (_isChecking || now < _begunAt + interval && core.State.AppliedBytes < _dueAtBytes) return;
+        (_isChecking, _begunAt) = (true, now);
         // No quota counts the sessions, and no client can delete them. They are in the checkpoint and in its log.
         var share = runtime.DiskShare?.Invoke(Math.Max(core.Space.MemoryQuota, core.State.Bytes))
             + 2 * core.State.Sessions.Bytes;
@@ -54,15 +54,14 @@ internal sealed class DiskSpaceMonitor(
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
                 ? new Seen(null, file)
                 : new Seen(
-                    room.Look(bytes, share), MaxBytes: room.MaxBytes, Size: room.Size,
+                    quota.Look(bytes, share), MaxBytes: quota.MaxBytes, Size: quota.Size,
                     LacksCheckpoint: hasCheckpoint && DataFolder.IsDeleted(folder.Store))) ?? new Seen(null))
             .PipeTo(self, failure: e => new Seen(null, Failure: e));
     }
 
-    /// <summary>It has looked.</summary>
     public void End(TimeSpan now, Seen seen)
     {
-        _isLooking = false;
+        _isChecking = false;
         if (seen.Deleted is { } file)
         {
             core.DiskLost(
@@ -83,8 +82,8 @@ internal sealed class DiskSpaceMonitor(
             log.Write(LogEvents.DiskFull, $"The disk is full; writes that add data are rejected: {full}");
         if (seen.Full is null && _full is not null)
             log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
-        (_full, Size, core.IsLimitedByShare) = (seen.Full, seen.Size, room.IsLimitedByShare);
-        if (room.Spare is { } spare)
+        (_full, Size, core.IsLimitedByShare) = (seen.Full, seen.Size, quota.IsLimitedByShare);
+        if (quota.Spare is { } spare)
             _dueAtBytes = Math.Min(_dueAtBytes, core.State.AppliedBytes + Math.Max(spare, MinSpare) / ChecksPerSpare);
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }
