@@ -26,12 +26,14 @@ ln -s ../../../lib/recoverkv/docs "$doc/manual"
   echo "The Apache License 2.0 is in /usr/share/common-licenses/Apache-2.0."
 } > "$doc/copyright"
 printf 'recoverkv (%s) stable; urgency=medium\n\n  * See /usr/lib/recoverkv/CHANGELOG.md.\n\n -- %s  %s\n' \
-  "$version" "$maintainer" "$(date -Ru -r "$contents/CHANGELOG.md")" | gzip -9n > "$doc/changelog.gz"
+  "$version" "$maintainer" "$(date -Ru -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}")" | gzip -9n > "$doc/changelog.gz"
 sed 's|/opt/recoverkv|/usr/lib/recoverkv|g' "$contents/recoverkv.service" > "$root/lib/systemd/system/recoverkv.service"
 install -D -m 644 "$completions/bash" "$root/usr/share/bash-completion/completions/recoverkv"
 install -D -m 644 "$completions/zsh" "$root/usr/share/zsh/vendor-completions/_recoverkv"
 install -m 755 "$here"/{postinst,prerm,postrm} "$root/DEBIAN"
 (cd "$root" && find lib usr -type f -exec md5sum {} + | sort -k 2 > DEBIAN/md5sums)
-sed -e "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$(du -sk "$root" | cut -f1)/" \
+# In KiB. What du reports depends on the file system.
+size=$(find "$root" -type f -printf '%s\n' | awk '{ n += int(($1 + 1023) / 1024) } END { print n }')
+sed -e "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/" \
   -e "s/@GLIBC@/$glibc/; /@MAINTAINER@/c Maintainer: $maintainer" "$here/control" > "$root/DEBIAN/control"
 dpkg-deb --root-owner-group -Zgzip --build "$root" "$out/recoverkv_${version}_$architecture.deb" > /dev/null
