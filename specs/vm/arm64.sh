@@ -5,9 +5,9 @@ cd "$work"
 cp -a "$cache/arm64/tree" arm
 mkdir -p arm/opt/recoverkv
 tar -xzf "$packages"/*-linux-arm64.tar.gz -C arm/opt/recoverkv --strip-components=1
-# The source of one library is enough input for an emulated CPU.
+# About 10,000 lines, twenty times what the load has in flight. The tour fails if the load ends before the kill.
 mkdir arm/clone
-git -C "$root" archive HEAD docs/tour.md specs/tour RecoverKV.Actors | tar -x -C arm/clone
+git -C "$root" archive HEAD docs/tour.md specs/tour RecoverKV.Actors/Protocol | tar -x -C arm/clone
 echo '127.0.0.1 localhost guest' > arm/etc/hosts
 install /dev/stdin arm/init <<'END'
 #!/bin/bash
