@@ -233,6 +233,7 @@ def main(program):
         except Exception:
             for log in sorted(folder.glob("*.log")):
                 print(f"--- {log.name}", *log.read_text().splitlines()[-40:], sep="\n", file=sys.stderr)
+            subprocess.call([pathlib.Path(__file__).resolve().parents[1] / ".ci/keep", folder])
             raise
         finally:
             for server in members + cluster.nodes:

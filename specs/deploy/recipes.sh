@@ -6,7 +6,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd) program=$(realpath "$1")
 checkout=${here%/specs/*} work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap '[ $? -eq 0 ] || "$here/../../.ci/keep" "$work"; rm -rf "$work"' EXIT
 shift
 [ $# -gt 0 ] || set -- kubeadm patroni proxies unit
 chmod 755 "$work"

@@ -6,7 +6,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap '[ $? -eq 0 ] || "$here/../../.ci/keep" "$work"; rm -rf "$work"' EXIT
 checkout=$(realpath "${1:-$work/checkout}")
 if [ $# -eq 0 ]; then
   git clone --quiet "file://$(git -C "$here" rev-parse --show-toplevel)" "$checkout"

@@ -17,7 +17,7 @@ import traceback
 sys.dont_write_bytecode = True
 from certmanager import define_certificates
 from kubernetes import Namespace, start_control_plane
-from release import Release
+from release import ROOT, Release
 from scenarios import SCENARIOS
 
 
@@ -49,8 +49,11 @@ def isolate(program, names):
     """Runs this script as the first process of new namespaces, so that all that it starts ends with it."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="recoverkv-helm-") as work:
-        return subprocess.call(["unshare", "--net", "--mount-proc", "--pid", "--fork", "--kill-child",
+        code = subprocess.call(["unshare", "--net", "--mount-proc", "--pid", "--fork", "--kill-child",
                                 sys.executable, __file__, "--isolated", work, program, *names])
+        if code:
+            subprocess.call([ROOT / ".ci/keep", work])
+        return code
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 # Usage: specs/model/check.sh [leases | reads | quorums | EPOCHS UIDS LEARNER [BUG ASSERTION]]    (default: all)
 # A search that fails leaves its files, and a trace if there is one. MODEL_TIMEOUT limits each search, in seconds.
 set -euo pipefail
-work=$(mktemp -d)
+work=$(mktemp -d -t recoverkv-model-XXXXXX)
 cp "$(dirname "$0")"/*.pml "$work"
 cd "$work"
 

@@ -8,7 +8,7 @@ root=$(realpath "$here/../..")
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/recoverkv/vm
 packages=$(realpath "${PACKAGES:-$root/artifacts}")
 work=$(mktemp -d)
-trap '[ -n "${KEEP-}" ] && echo "kept $work" || rm -rf "$work"' EXIT
+trap '[ $? -eq 0 ] || "$root/.ci/keep" "$work"; [ -n "${KEEP-}" ] && echo "kept $work" || rm -rf "$work"' EXIT
 export here root cache packages work
 . "$here/images.sh"
 

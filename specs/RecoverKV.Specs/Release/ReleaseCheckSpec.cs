@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.Versioning;
 using RecoverKV.Chaos;
 
@@ -8,14 +9,14 @@ namespace RecoverKV.Specs.Release;
 [SupportedOSPlatform("linux")]
 public sealed class ReleaseCheckSpec : IDisposable
 {
-    private const string Remedy = "apt-get install python3";
+    private const string Remedy = "apt-get install python3", Page = "docs/internals/results.md";
 
     // A check fails if TestResults/fail-CHECK exists. With TestResults/kill-CHECK, it kills the command, once.
     // It also runs the script TestResults/do-CHECK, once.
     private const string Full = """
         #!/bin/sh
-        if [ "$1" = --list ]; then shift; [ $# -gt 0 ] || set -- gate one two; echo "$@"; exit; fi
-        echo "$1" >> TestResults/ran
+        if [ "$1" = --list ]; then shift; [ $# -gt 0 ] || set -- $(cat checks); echo "$@"; exit; fi
+        echo "$1${SEED:+@$SEED}" >> TestResults/ran
         [ -f "$PACKAGES/SHA256SUMS" ] && [ -f "$RECOVERKV_SPEC_NATIVE" ] || exit 1
         if [ -e "TestResults/kill-$1" ]; then rm "TestResults/kill-$1"; kill -9 $PPID; fi
         if [ -e "TestResults/do-$1" ]; then mv "TestResults/do-$1" TestResults/script; . TestResults/script; fi
@@ -31,9 +32,14 @@ public sealed class ReleaseCheckSpec : IDisposable
         sha256sum "$1/recoverkv.tar.gz" > "$1/SHA256SUMS"
         """;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _folder = new(), _outside = new();
+    private string _output = "";
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _outside.Dispose();
+    }
 
     [ProgramFact("python3", Remedy)]
     public async Task It_builds_once_and_resumes_after_a_kill()
@@ -42,11 +48,11 @@ public sealed class ReleaseCheckSpec : IDisposable
         Write("TestResults/kill-one", "");
 
         Assert.Equal((137, "build gate one"), await RunAsync());
-        Assert.Equal(
-            [$"gate passed {commit} {commit}", $"one **interrupted** {commit} {commit}", "two **not run**"], Rows());
+        Assert.Equal([$"gate passed {commit}", $"one **interrupted** {commit}", "two **not run**"], Rows());
 
         Assert.Equal((0, "one two"), await RunAsync());
-        Assert.All(Rows(), row => Assert.EndsWith($" passed {commit} {commit}", row, StringComparison.Ordinal));
+        Assert.All(Rows(), row => Assert.EndsWith($" passed {commit}", row, StringComparison.Ordinal));
+        Assert.Equal(commit, CommitOfPackages());
         await CommitAsync();
         Assert.Equal((0, ""), await RunAsync());
     }
@@ -59,13 +65,14 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Equal((1, "build gate one two"), await RunAsync());
         File.Delete(_folder.File("TestResults/fail-one"));
         Assert.Equal((1, ""), await RunAsync());
-        Assert.Contains($"one **failed** {first} {first}", Rows());
+        Assert.Contains($"one **failed** {first}", Rows());
 
         Write("RecoverKV.Host/Program.cs", "fixed");
         var fix = await CommitAsync();
 
-        Assert.Equal((0, "build gate one"), await RunAsync());
-        Assert.Equal([$"gate passed {fix} {fix}", $"one passed {fix} {fix}", $"two passed {first} {first}"], Rows());
+        Assert.Equal((1, "build gate one two"), await RunAsync());
+        Assert.Equal([$"gate passed {fix}", $"one passed {fix}", $"two passed {fix}"], Rows());
+        Assert.Equal(fix, CommitOfPackages());
         Assert.Equal((0, "two"), await RunAsync("two"));
     }
 
@@ -89,7 +96,8 @@ public sealed class ReleaseCheckSpec : IDisposable
         var second = await CommitAsync();
 
         Assert.Equal((0, "two"), await RunAsync("two"));
-        Assert.Equal(["gate **not run**", $"one passed {first} {first}", $"two passed {second} {first}"], Rows());
+        Assert.Equal(["gate **not run**", $"one **outdated** {first}", $"two passed {second}"], Rows());
+        Assert.Equal(first, CommitOfPackages());
     }
 
     [ProgramFact("python3", Remedy)]
@@ -102,7 +110,7 @@ public sealed class ReleaseCheckSpec : IDisposable
         var commit = await CommitAsync();
 
         Assert.Equal((0, "build one"), await RunAsync("one"));
-        Assert.Equal(["gate **not run**", $"one passed {commit} {commit}", "two **not run**"], Rows());
+        Assert.Equal(["gate **not run**", $"one passed {commit}", "two **not run**"], Rows());
     }
 
     [ProgramFact("python3", Remedy)]
@@ -116,11 +124,14 @@ public sealed class ReleaseCheckSpec : IDisposable
         Write("TestResults/kill-one", "");
         Assert.Equal((137, "gate one"), await RunAsync());
 
-        Assert.Equal((0, "one two"), await RunAsync("one", "two", "one"));
+        Assert.Equal((1, "one two"), await RunAsync("one", "two", "one"));
 
         Assert.Equal(
-            [$"interrupted at {commit}", $"failed at {commit}, interrupted at {commit}", ""],
-            Cells().Select(cells => cells[7]));
+            [
+                $"| `one.1` | {commit} |  | `the cause` | unknown |", $"| `gate.1` | {commit} |  | interrupted |  |",
+                $"| `one.2` | {commit} |  | interrupted |  |",
+            ],
+            Attempts());
         Assert.Equal("the cause\n", File.ReadAllText(_folder.File("TestResults/release/one.1.log")));
     }
 
@@ -137,7 +148,7 @@ public sealed class ReleaseCheckSpec : IDisposable
                 """);
 
             Assert.Equal((130, "one stopped"), await RunAsync());
-            Assert.Equal([$"one **interrupted** {commit} {commit}", "two **not run**"], Rows()[1..]);
+            Assert.Equal([$"one **interrupted** {commit}", "two **not run**"], Rows()[1..]);
         }
     }
 
@@ -149,7 +160,198 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Equal((1, "build two"), await RunAsync("--resume", "--start-within", "0", "two", "one"));
         Assert.Equal((0, "one"), await RunAsync("--resume", "--start-within", "0", "two", "one"));
         Assert.Equal((0, "gate"), await RunAsync());
-        Assert.All(Cells(), cells => Assert.Equal("", cells[7]));
+        Assert.Empty(Attempts());
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task A_failure_of_safety_blocks_the_release_until_it_has_a_cause_also_in_a_fresh_clone()
+    {
+        var commit = await CreateAsync("chaos-tls site");
+        Write("TestResults/do-chaos-tls", "echo seed 7; echo 'VIOLATION: a | b'; echo kept > $EVIDENCE/n1.log; exit 1");
+        Write("TestResults/do-site", "exit 1");
+        Assert.Equal((1, "build chaos-tls site"), await RunAsync("--logs", _outside.File("logs")));
+        await CommitAsync();
+        await GitAsync("clean", "-dfx");
+
+        Assert.Equal((0, "build site"), await RunAsync("site"));
+        Assert.Equal((1, "chaos-tls@7"), await RunAsync("chaos-tls"));
+        Assert.Equal((1, ""), await RunAsync());
+        Assert.Contains("--explain chaos-tls.1 CAUSE", _output, StringComparison.Ordinal);
+        Assert.Equal((2, ""), await RunAsync("--explain", "chaos-tls.2", "No such attempt"));
+        Assert.Equal((0, ""), await RunAsync("--explain", "chaos-tls.1", " "));
+        Assert.Equal((1, ""), await RunAsync());
+
+        Assert.Equal((0, ""), await RunAsync("--explain", "chaos-tls.1", "A full\ndisk | /var/tmp/x"));
+
+        Assert.Equal((0, ""), await RunAsync());
+        Assert.Equal(
+            [
+                $@"| `chaos-tls.1` | {commit} | 7 | `VIOLATION: a \| b` | A full disk \| x |",
+                $"| `site.1` | {commit} |  | `no output` | unknown |",
+            ],
+            Attempts());
+        var evidence = Assert.Single(Directory.GetDirectories(_outside.File("logs"), "chaos-tls.1-*"));
+        Assert.Equal("kept\n", File.ReadAllText(Path.Combine(evidence, "n1.log")));
+        Assert.Equal("seed 7\nVIOLATION: a | b\n", File.ReadAllText(Path.Combine(evidence, "chaos-tls.log")));
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task The_page_has_the_failing_line_of_each_kind_of_harness_without_machine_paths()
+    {
+        (string Log, string Seed, string Line)[] failures =
+        [
+            (
+                "  Failed RecoverKV.Specs.Memory.ASpec.It_holds [3 s]\n  Error Message:\n   Not equal\nExpected: 1\n"
+                + "  Stack Trace:\n at A\nFailed!", "", "ASpec.It_holds: Not equal Expected: 1"),
+            ("seed 1: a\n  ok\nseed 2: b\n  VIOLATION: too large\nseed 3: c", "2", "VIOLATION: too large"),
+            ("  event\nseed 42: two sequencers\n5000 seeds, 1 failed", "42", "seed 42: two sequencers"),
+            ("not ok - xfs\nTraceback:\n  File\nAssertionError: lost\nend", "", "not ok - xfs: AssertionError: lost"),
+            ("seed 3\n| Outcome | **a difference was found** |\n\n```\nk\n```", "3", "a difference was found: k"),
+            ("seed 1\n| Outcome | **undecided** |\n| Faults | 3 |", "1", "undecided"),
+            ($"{_folder.Path}/specs/A.cs(1,2): error CS1: no [/a/b]\nend", "", "specs/A.cs(1,2): error CS1: no"),
+            ("\e[31m`cp` /tmp/tmp.1/a Z:\\tmp\\b http://host/c and/or\e[0m", "", "'cp' a b URL and/or"),
+            (new string('x', 500), "", new string('x', 240) + "..."),
+        ];
+        var commit = await CreateAsync(string.Join(' ', failures.Select((_, i) => $"c{i}")));
+        foreach (var (i, failure) in failures.Index())
+            Write($"TestResults/do-c{i}", $"cat <<'END'\n{failure.Log}\nEND\nexit 1");
+
+        Assert.Equal(1, (await RunAsync()).Code);
+
+        Assert.Equal(
+            failures.Select((failure, i) => $"| `c{i}.1` | {commit} | {failure.Seed} | `{failure.Line}` | unknown |"),
+            Attempts());
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task A_result_counts_until_an_input_of_its_check_changes()
+    {
+        await CreateAsync("model soak simulation-1 comparison");
+        Write(".ci/full", Full + "\nhelper() { :; }\nmodel() {\n  helper\n}\n");
+        var second = await CommitAsync();
+        Assert.Equal((0, "build model soak simulation-1"), await RunAsync("model", "soak", "simulation-1"));
+        Write("docs/tour.md", "changed");
+        Write("specs/RecoverKV.Specs/OtherSpec.cs", "changed");
+        await CommitAsync();
+        Assert.Equal((0, ""), await RunAsync("--resume", "model", "soak", "simulation-1"));
+
+        Write("RecoverKV.Host/Program.cs", "changed");
+        var third = await CommitAsync();
+        Assert.Equal((0, "build comparison soak simulation-1"), await RunAsync());
+        Assert.Equal([$"model carried over {second}", $"soak passed {third}"], Rows()[..2]);
+
+        Write("specs/RecoverKV.Specs/Soak/SoakSpec.cs", "changed");
+        Write(".ci/full", Full + "\nhelper() { true; }\nmodel() {\n  helper\n}\n");
+        var fourth = await CommitAsync();
+        Assert.Equal((0, "model soak"), await RunAsync());
+
+        Write(Page, File.ReadAllText(_folder.File(Page)).Replace(fourth, "0000dead", StringComparison.Ordinal));
+        Assert.Equal((0, "model soak"), await RunAsync());
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task Only_unchanged_checks_carry_over_from_a_page_in_the_format_of_0_6_0()
+    {
+        const string never = "simulation-1 pool-simulation chaos-tls memory vm-power-cuts upgrade";
+        var old = await CreateAsync($"workflows comparison model {never}");
+        Write(Page, $"""
+            # Results of the release checks for 1.0.0
+
+            | Check | Outcome | Date | Minutes | Commit | Packages | Earlier attempts |
+            |---|---|---|---|---|---|---|
+            | `workflows` | passed | 2027-01-04 | 1 | {old} | {old} | interrupted at {old} |
+            | `comparison` | passed | 2027-01-04 | 1 | {old} | {old} |  |
+            | `model` | passed | 2027-01-04 | 9 | {old} | {old} | failed at {old} |
+
+            """ + string.Concat(never.Split(' ').Select(name => $"| `{name}` | passed | | 5 | {old} | {old} |  |\n")));
+        Write("Directory.Build.props", "<Version>1.1.0</Version>");
+        Write("specs/etcd-bench/rows.go", "changed");
+        await CommitAsync();
+
+        Assert.Equal((0, $"build comparison model {never}"), await RunAsync());
+
+        Assert.Equal((0, ""), await RunAsync());
+        Assert.Equal($"workflows carried over from 1.0.0 {old}", Rows()[0]);
+        Assert.Empty(Attempts());
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task The_page_of_all_checks_is_short()
+    {
+        await CreateAsync(await Commands.RunAsync(Path.Combine(Repository.Root, ".ci", "full"), "--list"));
+
+        Assert.Equal(0, (await RunAsync()).Code);
+
+        var words = File.ReadAllText(_folder.File(Page)).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        Assert.InRange(words.Length, 500, 1100);
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task A_check_that_measures_time_waits_for_other_processes_and_then_is_refused()
+    {
+        await CreateAsync("model soak");
+        using var busy = Process.Start("sh", ["-c", "while :; do :; done"]);
+        try
+        {
+            Assert.Equal((2, "build model"), await RunAsync("--max-load", "0.01", "--wait", "0.1"));
+        }
+        finally
+        {
+            busy.Kill();
+        }
+
+        Assert.Matches(@"soak measures time, but other processes use \S+ CPUs, above all \d+ .*; waiting", _output);
+        Assert.Equal("soak **not run**", Rows()[1]);
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task A_second_run_is_refused_but_a_cause_can_be_recorded_meanwhile()
+    {
+        await CreateAsync("one two");
+        Write("TestResults/do-one", "exit 1");
+        Write("TestResults/do-two", """
+            .ci/release one 2> TestResults/refusal
+            echo $? >> TestResults/ran
+            .ci/release --explain one.1 Known
+            """);
+
+        Assert.Equal((1, "build one two 2"), await RunAsync());
+
+        Assert.Contains(
+            "another .ci/release", File.ReadAllText(_folder.File("TestResults/refusal")), StringComparison.Ordinal);
+        Assert.EndsWith("| Known |", Assert.Single(Attempts()), StringComparison.Ordinal);
+    }
+
+    [LinuxFact]
+    public async Task A_long_check_takes_a_seed_and_keeps_the_files_of_a_failure()
+    {
+        CopyScripts();
+        Write("tmp/recoverkv-earlier/n1.log", "");
+        Write("TestResults/difference-earlier.txt", "");
+        File.SetLastWriteTimeUtc(_folder.File("TestResults/difference-earlier.txt"), DateTime.UnixEpoch);
+        Write("dotnet", """
+            #!/bin/sh
+            echo "| Outcome | $*"
+            [ "$SEED" ] || exit 0
+            sleep 0.1
+            mkdir "$TMPDIR/recoverkv-run"
+            touch "$TMPDIR/recoverkv-run/history" "$RECOVERKV_ERROR_REPORTS/../specs.trx" TestResults/soak.csv
+            echo It broke > "$RECOVERKV_ERROR_REPORTS/1.txt"
+            """);
+        var evidence = _folder.File("evidence");
+        Task<(int Code, string Output, string Error)> FuzzAsync(string seed) => Commands.TryAsync(
+            "env", $"PATH={_folder.Path}:/usr/bin:/bin", $"TMPDIR={_folder.File("tmp")}", $"EVIDENCE={evidence}",
+            $"SEED={seed}", _folder.File(".ci/full"), "fuzzing");
+
+        Assert.EndsWith("--seed 1\nok - fuzzing\n", (await FuzzAsync("")).Output, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(evidence));
+        var (code, output, _) = await FuzzAsync("7");
+
+        Assert.Equal(1, code);
+        Assert.Matches("^seed 7\n.* --seed 7\nIt broke\nnot ok - fuzzing: errors were reported: It broke\n$", output);
+        Assert.Equal(
+            ["1.txt", "history", "soak.csv", "specs.trx"],
+            Directory.GetFiles(evidence, "*", SearchOption.AllDirectories).Select(Path.GetFileName).Order());
     }
 
     [LinuxFact]
@@ -195,9 +397,10 @@ public sealed class ReleaseCheckSpec : IDisposable
         }
     }
 
-    private async Task<string> CreateAsync()
+    private async Task<string> CreateAsync(string checks = "gate one two")
     {
-        Write(".ci/release", File.ReadAllText(Path.Combine(Repository.Root, ".ci", "release")));
+        CopyScripts();
+        Write("checks", checks);
         Write(".ci/full", Full);
         Write("packaging/build.sh", Build);
         Write(".gitignore", "TestResults/\nartifacts/\n");
@@ -205,6 +408,12 @@ public sealed class ReleaseCheckSpec : IDisposable
         Write("docs/internals/testing.md", "");
         await GitAsync("init");
         return await CommitAsync();
+    }
+
+    private void CopyScripts()
+    {
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, ".ci"), "*", SearchOption.AllDirectories))
+            Write(Path.GetRelativePath(Repository.Root, file), File.ReadAllText(file));
     }
 
     private void Write(string path, string text)
@@ -225,18 +434,31 @@ public sealed class ReleaseCheckSpec : IDisposable
         return (await GitAsync("rev-parse", "HEAD"))[..8];
     }
 
-    private async Task<(int Code, string Ran)> RunAsync(params string[] checks)
+    // Other specs keep the machine busy, and a real release may hold the lock in the usual temporary directory.
+    private async Task<(int Code, string Ran)> RunAsync(params string[] arguments)
     {
         Write("TestResults/ran", "");
-        var (code, _, _) = await Commands.TryAsync(
-            ["env", "--default-signal", "python3", _folder.File(".ci/release"), .. checks]);
+        (var code, _output, _) = await Commands.TryAsync(
+        [
+            "env", "--default-signal", $"TMPDIR={_outside.Path}", "python3", _folder.File(".ci/release"),
+            "--max-load", "inf", .. arguments,
+        ]);
         return (code, string.Join(' ', File.ReadLines(_folder.File("TestResults/ran"))));
     }
 
-    // The check, its outcome, its commit and that of its packages.
-    private string[] Rows() => [.. Cells().Select(cells => $"{cells[1]} {cells[2]} {cells[5]} {cells[6]}".TrimEnd())];
+    private string CommitOfPackages() =>
+        File.ReadAllText(_folder.File("TestResults/release/program/bin/recoverkv"))[..8];
 
-    private IEnumerable<string[]> Cells() => File.ReadLines(_folder.File("docs/internals/results.md"))
-        .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
-        .Select(line => line.Replace("`", "", StringComparison.Ordinal).Split('|', StringSplitOptions.TrimEntries));
+    // The check, its outcome and its commit.
+    private string[] Rows() =>
+    [
+        .. Table(0).Select(line => line.Split('|', StringSplitOptions.TrimEntries))
+            .Select(cells => $"{cells[1].Trim('`')} {cells[2]} {cells[4]}".TrimEnd()),
+    ];
+
+    private string[] Attempts() => [.. Table(1)];
+
+    private IEnumerable<string> Table(int section) => File.ReadAllText(_folder.File(Page)).Split("\n## ")
+        .Skip(section).Take(1).SelectMany(text => text.Split('\n'))
+        .Where(line => line.StartsWith("| `", StringComparison.Ordinal));
 }
