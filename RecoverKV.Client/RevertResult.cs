@@ -12,7 +12,8 @@ public enum RevertAction
     /// <summary>Leaves it alone, because it has changed since.</summary>
     SkipChanged = 2,
 
-    /// <summary>Leaves it alone, because it had or has a lease or a time to live.</summary>
+    /// <summary>Leaves it alone, because it had or has a lease or a time to live. A key that was permanent is restored
+    /// instead, if the range is that key alone.</summary>
     SkipLeased = 3,
 }
 

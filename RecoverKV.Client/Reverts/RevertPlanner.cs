@@ -8,6 +8,7 @@ namespace RecoverKV.Client.Reverts;
 internal sealed class RevertPlanner(
     RecoverKvClient client, ClusterView view, KeyRange range, RevertTarget target, CancellationToken cancellation)
 {
+    private readonly bool _isNamed = range.Single is not null;
     private long _revision, _present;
     private HashSet<long>? _leases;
     private ChangeSize _size;
@@ -59,7 +60,7 @@ internal sealed class RevertPlanner(
         var cases = target.Source is { } source ? FromSourceAsync(source, kept) : FromHistoryAsync(kept);
         await foreach (var each in cases.ConfigureAwait(false))
         {
-            if (each.Plan() is not { } step) continue;
+            if (each.Plan(_isNamed) is not { } step) continue;
             if (step.Action == RevertAction.Delete && await IsDetachedLockAsync(each.Now!).ConfigureAwait(false))
                 step = new RevertStep(step.Key, RevertAction.SkipLeased);
             if (step.IsWrite && (Limits.Broken(step.Key, view) ?? Limits.Broken(step.Value, view)) is { } broken)
@@ -72,7 +73,7 @@ internal sealed class RevertPlanner(
     {
         spool.Add(step);
         int? after = step.Action == RevertAction.Restore ? step.Value.Length : null;
-        if (step.IsWrite) _size = _size.Add(step.Key, now?.Value.Length, after);
+        if (step.IsWrite) _size = _size.Add(step.Key, now?.Value.Length, after, now is { Lease: not 0 });
     }
 
     // Whether a key again has what the undone revision put, as after a later put was taken back. An absent key never
@@ -121,10 +122,10 @@ internal sealed class RevertPlanner(
             {
                 var rest = item.Step switch
                 {
-                    { IsWrite: true } step => RevertCase.Of(step, now, change is not null).Plan(),
+                    { IsWrite: true } step => RevertCase.Of(step, now, change is not null).Plan(_isNamed),
                     // The key needed no step then. Unless it is listed, the whole range would seem to be reverted.
                     null when change is not null || now?.ModRevision > planned =>
-                        new RevertCase(item.Key, change?.Before, now, HasChanged: true).Plan(),
+                        new RevertCase(item.Key, change?.Before, now, HasChanged: true).Plan(_isNamed),
                     _ => item.Step,
                 };
                 if (rest is { } needed) Add(spool, needed, now);

@@ -156,8 +156,9 @@ internal static class HelpTopics
             writes, and another revert takes them back. A large revert is not atomic; if it is interrupted, run the same
             command again.
 
-            It never overwrites a write that races with it, and skips keys that had or have a lease or TTL. It lists
-            the keys that it skips, and exits with code 1 if one of them has changed. See docs/operate/recovery.md.
+            It never overwrites a write that races with it, and skips keys that had or have a lease or TTL. Without
+            --prefix, it does restore a KEY that was permanent, as after a mistaken `put --ttl`. It lists the keys that
+            it skips, and exits with code 1 if one of them has changed. See docs/operate/recovery.md.
 
             On a terminal, it asks before it overwrites or deletes more than 10 keys.
             """,

@@ -12,6 +12,9 @@ internal readonly record struct KeyEdit(Key? Key, bool IsPrefix = false)
     /// <summary>The estimate of a plan.</summary>
     public ChangeSize Size { get; init; }
 
+    /// <summary>Whether the plan gives a lease or a TTL to a permanent key.</summary>
+    public bool LeasesPermanentKey { get; init; }
+
     /// <summary>The lowest revision that it has written; 0 for a plan.</summary>
     public long First { get; init; }
 
@@ -51,11 +54,14 @@ internal readonly record struct KeyEdit(Key? Key, bool IsPrefix = false)
     public async Task<KeyEdit> PlanAsync(
         RecoverKvClient client, KeyRange range, int? length, bool isLeased, CancellationToken cancellation)
     {
-        var size = Size;
+        var (size, leases) = (Size, LeasesPermanentKey);
         try
         {
             await foreach (var now in client.RecordsAsync(range, 0, cancellation))
+            {
                 size = size.Add(now.Key, now.Value.Length, length, isLeased || now.Lease != 0);
+                leases |= isLeased && now.Lease == 0;
+            }
         }
         catch (PermissionDeniedException)
         {
@@ -63,7 +69,7 @@ internal readonly record struct KeyEdit(Key? Key, bool IsPrefix = false)
         }
 
         if (size == Size && length is not null) size = size.Add(new Key(range.From), null, length, isLeased);
-        return size == Size ? this : Including(range) with { Size = size };
+        return size == Size ? this : Including(range) with { Size = size, LeasesPermanentKey = leases };
     }
 
     private static Key Common(ReadOnlyMemory<byte> a, ReadOnlyMemory<byte> b) =>

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Reverts;
 
 namespace RecoverKV.Host.Commands.Changes;
 
@@ -35,8 +36,10 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
             var room = page.Room != default ? page.Room : (await client.History.WindowAsync(range, cancellation)).Room;
             if (isPlan ? edit.Size.HistoryBytes > room.Bytes : room.IsOutgrown || from < page.OldestRevision)
                 return new("the key history has no space for this change, so `revert` would need an archive");
-            var (keys, leased) = isPlan ? (edit.Size.Keys, edit.Size.Leased) : (page.Changes.Count,
-                page.Changes.Count(change => change.Before is { Lease: not 0 } || change.After is { Lease: not 0 }));
+            var isNamed = !edit.IsPrefix;
+            var (keys, leased) = isPlan
+                ? (edit.Size.Keys, isNamed && edit.LeasesPermanentKey ? 0 : edit.Size.Leased)
+                : (page.Changes.Count, page.Changes.Count(c => RevertCase.IsLeased(c.Before, c.After, isNamed)));
             var isPartial = !isPlan && page.More;
             if (leased > 0 && leased == keys && !isPartial) return Leased;
             var start = edit.Started ?? DateTimeOffset.UtcNow;

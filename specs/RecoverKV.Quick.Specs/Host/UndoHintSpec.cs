@@ -19,6 +19,7 @@ public sealed class UndoHintSpec : IAsyncLifetime
 
     [Theory]
     [InlineData("put a/1 x", "a/1 --revision 5")]
+    [InlineData("put a/1 x --ttl 1h", "a/1 --revision 5")]
     [InlineData("put new x --json", "new --revision 5")]
     [InlineData("put ff00 00 --hex", "ff00 --hex --revision 5")]
     [InlineData("cas new x --absent", "new --revision 5")]
@@ -49,7 +50,7 @@ public sealed class UndoHintSpec : IAsyncLifetime
         Assert.DoesNotContain("back", (await RunAsync(line, input)).Error);
 
     [Theory]
-    [InlineData("put b x --ttl 1h", false, "revision 5 cannot be taken back: `revert` skips keys with a lease or TTL")]
+    [InlineData("put c x --ttl 1h", false, "revision 5 cannot be taken back: `revert` skips keys with a lease or TTL")]
     [InlineData("lease revoke 7", false, "this cannot be taken back: `revert` skips keys with a lease or TTL")]
     [InlineData("delete b", true, "revision 5 cannot be taken back: the key history has no space")]
     public async Task One_line_says_why_there_is_no_way_back(string line, bool isOutgrown, string error)
@@ -62,6 +63,45 @@ public sealed class UndoHintSpec : IAsyncLifetime
         Assert.Equal(0, run.Code);
         Assert.StartsWith(error, Assert.Single(run.Error.TrimEnd().Split('\n')));
     }
+
+    [Theory]
+    [InlineData("--ttl 1h", "--revision 5")]
+    [InlineData("--ttl 1h", "--to-revision 4")]
+    [InlineData("--lease 7", "--revision 5")]
+    public async Task A_key_is_made_permanent_again_only_by_a_revert_that_names_it(string life, string target)
+    {
+        await RunAsync("shell", $"lease grant 1h --id 7\nput b x {life}\n");
+
+        var prefix = await RunAsync($"revert b --prefix {target}");
+        var dryRun = await RunAsync($"revert b {target} --dry-run");
+        var named = await RunAsync($"revert b {target}");
+
+        Assert.StartsWith("skipped b: leased\n", prefix.Output);
+        Assert.Matches("puts +b\n +undo +not possible", dryRun.Output);
+        Assert.Equal((0, Good), (named.Code, (await RunAsync("scan")).Output));
+        Assert.Contains(", has no lease or TTL", (await RunAsync("history b --limit 1 --diff")).Output);
+    }
+
+    [Theory]
+    [InlineData("put c x --ttl 1h", "c --revision 5", "leased")]
+    [InlineData("put b x --ttl 1h\nput b y --ttl 1h", "b --revision 6", "leased")]
+    [InlineData("put b x --ttl 1h\nput b y --ttl 1h", "b --revision 5", "changed since")]
+    public async Task Other_keys_with_a_TTL_are_skipped_even_if_named(string puts, string revert, string reason)
+    {
+        await RunAsync("shell", $"{puts}\n");
+
+        var run = await RunAsync($"revert {revert}");
+
+        Assert.Equal(ExitCode.Negative, run.Code);
+        Assert.EndsWith($": {reason}\nrestored 0, deleted 0, skipped 1\n", run.Output);
+    }
+
+    [Theory]
+    [InlineData("put b x --ttl 1h", "with `revert` until")]
+    [InlineData("put c x --ttl 1h", "not possible")]
+    [InlineData("put a/1 x --ttl 1h\nput a/2 x --ttl 1h", "not possible")]
+    public async Task The_dry_run_of_a_transaction_knows_which_TTL_can_be_taken_back(string puts, string undo) =>
+        Assert.Contains($"  undo     {undo}", (await RunAsync("txn --dry-run", $"\n{puts}\n\n\n")).Output);
 
     [Fact]
     public async Task A_load_says_that_revisions_of_others_lie_in_between()
