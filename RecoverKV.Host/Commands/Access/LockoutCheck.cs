@@ -5,7 +5,8 @@ using static RecoverKV.Client.Contracts.Principal;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>Finds out whether the caller of <c>auth enable</c> can still administer the cluster afterwards.</summary>
+/// <summary>Finds out whether the cluster can still be administered after <c>auth enable</c>, or after a user has lost
+/// the role root.</summary>
 /// <remarks>A caller that presents a password or a client certificate expects to go on with it, so that must be a user
 /// with the role root. A caller without either knows that it will have to log in, so it only needs such a user whose
 /// password the nodes accept from where it is.</remarks>
@@ -48,6 +49,44 @@ internal static class LockoutCheck
             throw Refusal(
                 "you are not logged in, and no user with the role root has a password",
                 $"Run `recoverkv user passwd root{client.SpaceArgument}`, or use the certificate of such a user");
+    }
+
+    /// <summary>The warning if a change may remove the last administrator that can log in. The cluster only protects
+    /// the user root, which often has neither a password nor a certificate.</summary>
+    public static async Task<string[]> WarningsAsync(
+        RecoverKvClient client, ChangeAccess change, CancellationToken cancellation)
+    {
+        if (change is not ({ Action: AccessAction.DeleteUser } or { Action: AccessAction.RevokeRole, Role: Root })
+            || change.User == Root)
+            return [];
+        List<string> others = [];
+        try
+        {
+            if (!await client.IsAuthEnabledAsync(cancellation)
+                || !IsRoot(await FindAsync(client, change.User, cancellation)))
+                return [];
+            foreach (var name in (await client.ListUsersAsync(cancellation)).OrderBy(name => name != Root))
+            {
+                if (name == change.User || await FindAsync(client, name, cancellation) is not { } user || !IsRoot(user))
+                    continue;
+                if (user.HasPassword) return [];
+                others.Add(name);
+            }
+        }
+        catch (AccessDeniedException)
+        {
+            // The change is refused too, in its own words.
+            return [];
+        }
+
+        var caller = await client.IdentifyAsync(cancellation);
+        if (caller is { User: null, Certificate: { } certificate } && others.Contains(Of(certificate).Name)) return [];
+        return
+        [
+            $"without {Quote(change.User)}, no administrator of the key space {client.Space} has a password. Managing "
+            + $"its users then needs a client certificate for {string.Join(" or ", others.Select(Quote))}, or "
+            + "`recoverkv auth reset-root` on a stopped node",
+        ];
     }
 
     private static async Task RequireRootAsync(

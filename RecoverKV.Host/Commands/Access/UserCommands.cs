@@ -55,9 +55,10 @@ internal static class UserCommands
         var command = context.NewCommand("delete", "Delete a user", async (parsed, client, cancellation) =>
         {
             var user = parsed.GetRequiredValue(name);
+            var change = new ChangeAccess(AccessAction.DeleteUser) { User = user };
             if (ChangeSummary.IsDryRun(parsed))
-                return await AccessDryRun.RunAsync(
-                    context.Terminal, parsed, client, new(AccessAction.DeleteUser) { User = user }, cancellation);
+                return await AccessDryRun.RunAsync(context.Terminal, parsed, client, change, cancellation);
+            Warnings.Print(context.Terminal, await LockoutCheck.WarningsAsync(client, change, cancellation));
             await client.DeleteUserAsync(user, cancellation);
             return Print(context.Terminal, parsed, $"User {user} deleted", json => json.WriteString("user", user));
         });
@@ -125,10 +126,11 @@ internal static class UserCommands
             async (parsed, client, cancellation) =>
             {
                 var (user, role) = (parsed.GetRequiredValue(userName), parsed.GetRequiredValue(roleName));
+                var action = grants ? AccessAction.GrantRole : AccessAction.RevokeRole;
+                var change = new ChangeAccess(action) { User = user, Role = role };
                 if (ChangeSummary.IsDryRun(parsed))
-                    return await AccessDryRun.RunAsync(
-                        context.Terminal, parsed, client,
-                        new(AccessAction.RevokeRole) { User = user, Role = role }, cancellation);
+                    return await AccessDryRun.RunAsync(context.Terminal, parsed, client, change, cancellation);
+                Warnings.Print(context.Terminal, await LockoutCheck.WarningsAsync(client, change, cancellation));
                 await (grants
                     ? client.GrantRoleAsync(user, role, cancellation)
                     : client.RevokeRoleAsync(user, role, cancellation));

@@ -44,6 +44,7 @@ internal static class AccessDryRun
                 ("change", ActionText.Of(change)),
                 ("users", string.Join(", ", affected.Select(Principal.Quote).DefaultIfEmpty("none"))),
             ],
+            Warnings = await LockoutCheck.WarningsAsync(client, change, cancellation),
             WriteDetails = json => json.WriteStrings("users", affected),
         }.Announce(terminal, parsed);
         return ExitCode.Done;

@@ -123,9 +123,61 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         }
 
         Assert.Equal(before, await RunAsync("user show dry --detail", "root"));
-        Assert.Equal(
-            await FailureAsync("member remove n2", "dry"), await FailureAsync("member remove n2 --dry-run", "dry"));
+        foreach (var line in new[] { "member remove n2", "compact 1" })
+            Assert.Equal(await FailureAsync(line, "dry"), await FailureAsync($"{line} --dry-run", "dry"));
         Assert.Equal(5, (await RunAsync("txn --dry-run", "dry", "\nput other 1\n\n\n")).Code);
+    }
+
+    [Theory]
+    [InlineData("user delete ann")]
+    [InlineData("user revoke-role ann root")]
+    public async Task Removing_the_last_administrator_with_a_password_gives_a_warning(string line)
+    {
+        const string Warning = "warning: without 'ann', no administrator of the key space default has a password";
+        _cluster = await StartClusterAsync(1, tls: false);
+        await ExpectAsync("User root created\n", "user add root --no-password");
+        await using (var setup = await ConnectAsync(_cluster, null))
+        {
+            await AddAsync(setup, "ann");
+            await AddAsync(setup, "bob");
+            foreach (var user in new[] { "root", "ann", "bob" }) await setup.GrantRoleAsync(user, "root");
+            Assert.DoesNotContain("warning", (await RunAsync($"{line} --dry-run")).Error);
+            await setup.EnableAuthAsync();
+        }
+
+        Assert.DoesNotContain("warning", (await RunAsync($"{line} --dry-run", "ann")).Error);
+        await ExpectAsync("Role root is revoked from user bob\n", "user revoke-role bob root", "ann");
+        await ExpectAsync("Role ann is revoked from user ann\n", "user revoke-role ann ann", "ann");
+
+        var dryRun = await RunAsync($"{line} --dry-run --json", "ann");
+        var run = await RunAsync(line, "ann");
+
+        Assert.Contains("\"warnings\":[\"without ", dryRun.Output);
+        Assert.Contains(Warning, dryRun.Error);
+        Assert.Contains(Warning, run.Error);
+        Assert.Equal((0, 0, 5), (dryRun.Code, run.Code, (await RunAsync("user list", "ann")).Code));
+    }
+
+    [Fact]
+    public async Task An_administrator_with_a_certificate_is_warned_only_if_it_removes_itself()
+    {
+        _cluster = await StartClusterAsync(1, tls: true);
+        var (own, tls) = (Host.Certificates.CertificateFolder.Client, _cluster.Tls!.Client);
+        await using (var setup = await ConnectAsync(_cluster, null))
+        {
+            await AddAsync(setup, "ann");
+            foreach (var user in new[] { "root", own }) await setup.AddUserAsync(user, null);
+            foreach (var user in new[] { "root", own, "ann" }) await setup.GrantRoleAsync(user, "root");
+            await setup.EnableAuthAsync();
+        }
+
+        string[] delete =
+        [
+            "-c", _cluster.Endpoints[0], "--timeout", "90", "--cacert", tls.Authority, "--cert", tls.Certificate!,
+            "--key", tls.Key!, "user", "delete",
+        ];
+        Assert.Equal((0, "User ann deleted\n", ""), await RunAsync([.. delete, "ann"], ""));
+        Assert.Contains("needs a client certificate for 'root'", (await RunAsync([.. delete, own], "")).Error);
     }
 
     [Theory]
