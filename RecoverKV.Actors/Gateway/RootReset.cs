@@ -1,5 +1,7 @@
+using System.Text;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -35,7 +37,12 @@ internal sealed class RootReset(NodeWriter node, DataFolder folder, Action<Logge
         var hash = PasswordHash.Create(password());
         var (file, draft) = (Path.Combine(directory, FileName), Path.Combine(directory, $"{FileName}.new"));
         File.Delete(draft);
-        using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.WriteLine(Convert.ToBase64String(hash));
+        using (var stream = PrivateFile.Create(draft))
+        {
+            FileOwner.OtherThanRoot(Path.Combine(directory, Identity.FileName))?.Give(stream.SafeFileHandle);
+            stream.Write(Encoding.ASCII.GetBytes($"{Convert.ToBase64String(hash)}\n"));
+        }
+
         DurableFiles.Publish(draft, file);
     }
 

@@ -573,8 +573,9 @@ internal static class HelpTopics
         "auth reset-root" => new(
             """
             Use this when the password of root is lost. Stop one node, run this command as the owner of its data
-            directory, and start the node again. When the cluster has a quorum, the node sets the password, creates the
-            user root if necessary and grants it the role root. The new password is read as for `user add`.
+            directory, or as root on Linux, and start the node again. When the cluster has a quorum, the node sets the
+            password, creates the user root if necessary and grants it the role root. The new password is read as for
+            `user add`.
             """,
             "recoverkv auth reset-root --data data/node1"),
         "checkpoint" => new(

@@ -56,6 +56,7 @@ internal sealed class Runner
         var settings = NodeConfig.Of(NodeConfigFile.Text(nodes[0], nodes, options), options.Settings);
         void Warn(string warning) => terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
         foreach (var warning in settings.Warnings.Prepend(options.DataWarning).OfType<string>()) Warn(warning);
+        if (Actors.Storage.Disk.FileOwner.Warning(options.Data) is { } ownerWarning) Warn(ownerWarning);
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         var apis = await runner.CheckApisAsync(settings, Warn);

@@ -9,6 +9,7 @@
    - In the result of getaddrinfo, ai_addr and ai_canonname change places.
    - poll reports a closed pipe only if an event is requested. For sockets, .NET chooses select.
    - There is no sync_file_range, fallocate or malloc_trim.
+   - There is no statx, so root's commands do not give their files to the owner of a data directory with fchownat.
    - access, write, fsync, nanosleep, kill, signal, tcgetpgrp, getpgrp and _exit do not differ for the arguments in
      use. */
 #define _GNU_SOURCE

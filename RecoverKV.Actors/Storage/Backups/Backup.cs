@@ -4,6 +4,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -227,8 +228,8 @@ internal static class Backup
         return staging;
     }
 
-    /// <summary>An existing directory is kept, because it may be a mount point or a link to one. The identity is moved
-    /// last, because it marks the directory as complete.</summary>
+    /// <summary>An existing directory is kept, because it may be a mount point or a link to one, and its owner gets the
+    /// files. The identity is moved last, because it marks the directory as complete.</summary>
     public static void PutInPlace(string from, string to)
     {
         if (!Directory.Exists(to))
@@ -237,6 +238,7 @@ internal static class Backup
             return;
         }
 
+        FileOwner.OtherThanRoot(to)?.GiveContents(from);
         foreach (var child in Directory.GetDirectories(from))
             Directory.Move(child, Path.Combine(to, Path.GetFileName(child)));
         foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == Identity.FileName))

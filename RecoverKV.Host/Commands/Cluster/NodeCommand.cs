@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Native;
 using RecoverKV.Server;
@@ -102,6 +103,8 @@ internal static class NodeCommand
     private static async Task ServeAsync(Terminal terminal, NodeSettings settings, NodeLogger log, bool stopWithInput)
     {
         OpenFileLimit.CheckForNode();
+        if (FileOwner.Warning(settings.Data) is { } warning)
+            log.For(nameof(NodeCommand))(new LoggedEvent(LogEvents.SettingWarning, warning));
         OutOfMemoryExit.Install(settings);
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
