@@ -67,7 +67,7 @@ public sealed class GlibcSpec : IAsyncLifetime, IDisposable
         await WriteScriptAsync("dotnet", "echo 1.0.0");
 
         var (code, output, error) = await Commands.TryAsync(
-            "env", $"PATH={_folder.Path}:{Environment.GetEnvironmentVariable("PATH")}",
+            "env", $"PATH={_folder.Path}:{Environment.GetEnvironmentVariable("PATH")}", "RUNTIME_PATCH=10.0.0",
             _folder.File("packaging/build.sh"), _folder.File("packages"), "linux-x64");
 
         Assert.Equal(1, code);
