@@ -12,7 +12,8 @@ import (
 // The size of a typical object of Kubernetes.
 const bulkValueBytes = 15000
 
-// bulkData puts new keys with large values, and then saves and restores them. etcd's backup is its snapshot.
+// bulkData puts new keys with large values, saves and restores them, restarts a node, and adds one. etcd's backup is
+// its snapshot.
 func bulkData(c *cluster) ([]figure, error) {
 	const callers = 16
 	count, title := *megabytes*1e6/bulkValueBytes, fmt.Sprint(" of ", number(float64(*megabytes)), " MB")
@@ -31,10 +32,15 @@ func bulkData(c *cluster) ([]figure, error) {
 	}); err != nil {
 		return nil, err
 	}
-	figures := []figure{{
-		name: "Puts/s of 15 kB, 16 callers", value: float64(count) / time.Since(begun).Seconds(),
-		cost: c.usagePer(float64(count), before),
-	}}
+	loaded := lower("Load"+title+" in puts of 15 kB, 16 callers (s)", time.Since(begun).Seconds())
+	loaded.cost = c.usagePer(float64(count), before)
+	var largest int64
+	for i := 0; i < members; i++ {
+		if resident, _ := c.residentBytes(i); resident > largest {
+			largest = resident
+		}
+	}
+	figures := []figure{loaded, lower("Resident MB of the largest node afterwards", float64(largest)/1e6)}
 
 	etcdctl, file, restored := "etcdctl", c.file("saved"), c.file("restored")
 	backup := []string{c.program, "backup", file, "--contact", c.contacts()}
@@ -65,5 +71,35 @@ func bulkData(c *cluster) ([]figure, error) {
 		}
 		figures = append(figures, lower(step.name+title+" (s)", time.Since(begun).Seconds()))
 	}
-	return figures, nil
+	_, _ = os.Remove(file), os.RemoveAll(restored)
+
+	// awaitGet expects a usual value.
+	if err := put(running, c.clients[0], count); err != nil {
+		return nil, err
+	}
+	restart, err := restartFollower(c, count)
+	if err != nil {
+		return nil, err
+	}
+	joined, err := joinOnce(c, title[len(" of "):], count, 0)
+	return append(append(figures, lower("Restart after kill -9 (s)", restart)), joined...), err
+}
+
+// restartFollower returns the seconds from the start of its process to its first linearizable read.
+func restartFollower(c *cluster, lastKey int) (float64, error) {
+	if err := c.findLeader(); err != nil {
+		return 0, err
+	}
+	follower := c.follower()
+	c.kill(follower)
+	client, err := connect(c.clientURL(follower))
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	begun := time.Now()
+	if err = c.start(follower); err == nil {
+		err = c.awaitGet(client, lastKey)
+	}
+	return time.Since(begun).Seconds(), err
 }
