@@ -109,20 +109,18 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         var (atPort, grpc) = (target != Target.State, target is Target.Grpc or Target.Follower or Target.Starved);
         await using var etcd = new EtcdStore(await EtcdProcess.StartAsync(), grpc);
-        await using IStore ours = target switch
-        {
-            Target.State => new StateStore(seed, tally),
-            Target.Follower or Target.Starved => new EtcdStore(
-                await LocalCluster.StartAsync(nodes: 3, starves: target == Target.Starved), grpc, serializable: true),
-            _ => new EtcdStore(await LocalCluster.StartAsync(nodes: 1), grpc),
-        };
+        var atFollower = target is Target.Follower or Target.Starved;
+        var cluster = atPort ? await LocalCluster.StartAsync(atFollower ? 3 : 1, target == Target.Starved) : null;
+        await using IStore ours = cluster is null
+            ? new StateStore(seed, tally)
+            : new EtcdStore(cluster, grpc, serializable: atFollower);
         var run = new DifferentialRun(atPort ? new ErrorsInOrder(etcd) : etcd, ours, seed, tally, atPort);
         if (await run.RunAsync(requests, cancellation) is not { } difference) return null;
         var text = $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}";
         // One that depends on timing may not come again.
         var directory = Directory.CreateDirectory("TestResults").FullName;
         var path = Path.Combine(directory, $"difference-{target}-{seed}-{DateTime.UtcNow:yyyyMMddHHmmss}.txt");
-        await File.WriteAllTextAsync(path, text, CancellationToken.None);
+        await File.WriteAllTextAsync(path, $"{text}\n{cluster?.Log}", CancellationToken.None);
         return $"{text}\nsaved to {path}";
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
@@ -21,7 +22,7 @@ internal sealed class LocalCluster : IEtcdServer
     private readonly string _folder = Directory.CreateTempSubdirectory("recoverkv-differential-").FullName;
     private readonly IPEndPoint[] _endpoints;
     private readonly Process[] _processes;
-    private string? _lastError;
+    private readonly ConcurrentQueue<string> _log = new();
     private volatile bool _isDisposed;
 
     private LocalCluster(int nodes)
@@ -35,6 +36,9 @@ internal sealed class LocalCluster : IEtcdServer
     }
 
     public EndPoint Address { get; private set; }
+
+    /// <summary>What the nodes have printed so far, each line with its node's name.</summary>
+    public string Log => string.Join('\n', _log);
 
     /// <summary>Starts one, and waits until all nodes are ready.</summary>
     /// <exception cref="IOException">A node ended instead, or took too long.</exception>
@@ -57,7 +61,7 @@ internal sealed class LocalCluster : IEtcdServer
         }
 
         cluster.Dispose();
-        throw new IOException($"the cluster does not start: {cluster._lastError}");
+        throw new IOException($"the cluster does not start: {cluster.Log}");
     }
 
     public void Dispose()
@@ -126,9 +130,15 @@ internal sealed class LocalCluster : IEtcdServer
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             })!;
-        process.ErrorDataReceived += (_, line) => _lastError = line.Data ?? _lastError;
+        process.ErrorDataReceived += Keep;
+        process.OutputDataReceived += Keep;
         process.BeginErrorReadLine();
         process.BeginOutputReadLine();
         return process;
+
+        void Keep(object _, DataReceivedEventArgs line)
+        {
+            if (line.Data is not null) _log.Enqueue($"{node}: {line.Data}");
+        }
     }
 }
