@@ -32,6 +32,8 @@ public sealed class UndoHintSpec : IAsyncLifetime
     [InlineData("revert a/ --prefix --to-revision 1", "a/ --prefix --revision 5")]
     public async Task The_printed_command_takes_a_change_back(string line, string revert, string input = "")
     {
+        if (OperatingSystem.IsWindows()) revert = revert.Replace('\'', '"');
+
         var run = await RunAsync(line, input);
 
         Assert.NotEqual(Good, (await RunAsync("scan")).Output);
