@@ -218,9 +218,22 @@ internal sealed class FilledSpace(string name, RecoverKvClient client, HeapPlan 
         foreach (var key in _keys.Keys.Where(isRemoved)) _keys.TryRemove(key, out _);
     }
 
-    private Task<RangeResult> CountAsync(KeyRange range, long revision = 0) => client.RangeAsync(
-        new RangeQuery { Range = range, CountOnly = true, Revision = revision }, ReadConsistency.Linearizable,
-        cancellation);
+    private async Task<RangeResult> CountAsync(KeyRange range, long revision = 0)
+    {
+        var query = new RangeQuery { Range = range, CountOnly = true, Revision = revision };
+        for (var oldest = 0L; ;)
+        {
+            try
+            {
+                return await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation);
+            }
+            // A count takes several pages, and a full space may compact the revision of the first in between.
+            catch (CompactedException e) when (revision == 0 && e.FirstRevision > oldest)
+            {
+                oldest = e.FirstRevision;
+            }
+        }
+    }
 
     // At a revision, or now if that is compacted.
     private async Task<long> CountSinceAsync(KeyRange range, long revision)
