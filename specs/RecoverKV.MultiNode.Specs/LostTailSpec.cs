@@ -67,6 +67,33 @@ public sealed class LostTailSpec : MultiNodeSpec
         Assert.Empty(Directory.GetDirectories(cluster.Nodes[0].Data, "retired-*"));
     }
 
+    [Theory]
+    [InlineData("members = [ALL]")]
+    [InlineData("members = [], address = OWN, join = [OTHER]")]
+    public async Task A_founder_that_lost_a_membership_change_recovers_with_its_newer_settings(string settings)
+    {
+        var cluster = await StartClusterAsync(3);
+        await Load.WriteAsync(cluster, "before", 10);
+        var lost = cluster.Nodes[0];
+        await lost.CrashAsync();
+        Save(lost);
+        await cluster.StartAsync(lost);
+        await cluster.StartJoinerAsync("n4");
+        await cluster.WaitUntilAsync("all four are members", s => cluster.Nodes.All(s.IsAlive));
+        await Load.WriteAsync(cluster, "after", 10);
+        await lost.CrashAsync();
+        PutBack(lost);
+
+        var all = string.Join(", ", cluster.Nodes.Select(node => $"\"{node.Name}@{node.Endpoint}\""));
+        var newer = $"recoverkv {{ {settings} }}".Replace("ALL", all).Replace("OWN", $"\"{lost.Endpoint}\"")
+            .Replace("OTHER", $"\"{cluster.Nodes[1].Endpoint}\"");
+        await lost.StartAsync(newer);
+        Assert.Equal(NodeExit.Restart, await lost.Run!.Completion.WaitAsync(TestCluster.Timeout));
+        await lost.CrashAsync();
+        await lost.StartAsync(newer);
+        await cluster.AssertAllEqualAsync();
+    }
+
     private static bool Says(string reason, TestNode node) =>
         reason.StartsWith($"{Path.Combine(node.Data, "journal.db")} ends at event ", StringComparison.Ordinal);
 

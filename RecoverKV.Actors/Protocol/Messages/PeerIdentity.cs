@@ -68,7 +68,8 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     /// <summary>Takes the replica out of the protocol if its data directory does not fit the configuration.</summary>
     public void CheckOwnData()
     {
-        if (!log.HasView) return;
+        // R11: the lost events may have held the view that fits, and the replica needs its peers to start over.
+        if (!log.HasView || service.DataLoss is not null) return;
         service.Mismatch = DataMismatch.Find(log.View, Describe(log.Cluster), _options);
         if (service.Mismatch is not null)
             context.Log(LogEvents.ClusterMismatch, $"{_self} cannot join the cluster: {service.Mismatch}");

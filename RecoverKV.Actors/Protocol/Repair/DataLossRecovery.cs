@@ -27,6 +27,10 @@ internal sealed class DataLossRecovery(
     {
         if (lastEvent < log.Base.Fact)
             loss ??= $"the journal ends at event {lastEvent}, but the checkpoint covers events up to {log.Base.Fact}";
+        // A key space opens only when each of its founders has a roster on disk.
+        if (context.Options is { HostFindsPeers: true, IsJoining: true } && log.HasView
+            && !DataMismatch.FitsJoiningNode(log.View))
+            loss ??= "the journal has lost the view with which the key space opened";
         service.DataLoss = loss;
     }
 
