@@ -39,7 +39,7 @@ public sealed class PromisedUndoSpec
             await admin.DeleteSpaceAsync(name, name);
         }
 
-        await Poll.UntilAsync(() => Task.FromResult(!node.HasOpenJournals));
+        await Poll.UntilAsync(() => !node.HasRunningReplicas);
         node.Leave(20 * MiB);
         var restore = $"space restore c {folder.File("a")} --quota 16MiB";
 
@@ -74,7 +74,7 @@ public sealed class PromisedUndoSpec
         await admin.CheckpointAsync("node1");
         await CreateAsync(node, "a", 24);
         await admin.DeleteSpaceAsync("a", "a");
-        await Poll.UntilAsync(() => Task.FromResult(!node.HasOpenJournals));
+        await Poll.UntilAsync(() => !node.HasRunningReplicas);
         Assert.Contains("\"blob\"", await SnapshotAsync());
 
         node.Leave(70 * MiB);

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 
 namespace RecoverKV.Specs.Spaces;
@@ -45,9 +47,9 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
     public string Directories => string.Join(
         ' ', Directory.GetDirectories($"{Data}/spaces").Select(path => Path.GetFileName(path).Split('.')[0]).Order());
 
-    /// <summary>Whether the replica of a key space has yet to close its files.</summary>
-    public bool HasOpenJournals => Directory.GetDirectories($"{Data}/spaces")
-        .Any(path => new FileInfo($"{path}/journal.db-wal") is { Exists: true, Length: > 0 });
+    /// <summary>Whether the replica of a key space still holds its directory. Until then the free space can change,
+    /// because the name of a deleted write-ahead log is gone before its blocks are free.</summary>
+    public bool HasRunningReplicas => Directory.GetDirectories($"{Data}/spaces").Any(IsLocked);
 
     public long HistoryBytes => SizeOf("*.changes");
 
@@ -103,6 +105,19 @@ internal sealed class SmallVolumeNode : IAsyncDisposable
         await _shell.WaitForExitAsync();
         _shell.Dispose();
         _folder.Dispose();
+    }
+
+    private static bool IsLocked(string directory)
+    {
+        try
+        {
+            DirectoryLock.TakeForReading(directory)?.Dispose();
+            return false;
+        }
+        catch (NodeFailedException)
+        {
+            return true;
+        }
     }
 
     private long SizeOf(string pattern) => new DirectoryInfo(Data).GetFiles(pattern, SearchOption.AllDirectories)
