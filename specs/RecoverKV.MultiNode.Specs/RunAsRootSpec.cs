@@ -63,6 +63,39 @@ public sealed class RunAsRootSpec : MultiNodeSpec
         Assert.Equal([Service], await OwnersAsync(target));
     }
 
+    [RootFact]
+    public async Task The_owner_cannot_enter_the_directory_in_which_root_restores()
+    {
+        using var folder = new TemporaryFolder();
+        var target = Directory.CreateDirectory(folder.File("node")).FullName;
+        await RunAsync("chown", Service, target);
+
+        var staging = Directory.CreateDirectory(Actors.Storage.Backup.NewStaging(target)).FullName;
+
+        Assert.Equal(["0 700"], await RunAsync("stat", "-c%u %a", staging));
+    }
+
+    [RootFact]
+    public async Task The_owner_gets_no_file_through_a_link()
+    {
+        using var folder = new TemporaryFolder();
+        var (target, outside) = (folder.File("node"), Directory.CreateDirectory(folder.File("outside")).FullName);
+        await File.WriteAllTextAsync($"{outside}/secret", "");
+        await RunAsync("chown", Service, Directory.CreateDirectory(target).FullName);
+        var owners = await OwnersAsync(outside);
+        var staging = Directory.CreateDirectory(Actors.Storage.Backup.NewStaging(target)).FullName;
+        // A default ACL of the target has this effect on a directory that is created with the usual mode.
+        await RunAsync("chmod", "777", staging);
+        Directory.CreateSymbolicLink($"{staging}/link", outside);
+
+        Actors.Storage.Backup.PutInPlace(staging, target);
+        Directory.CreateSymbolicLink(staging, outside);
+        Assert.Throws<IOException>(() => Actors.Storage.Backup.PutInPlace(staging, target));
+
+        Assert.True(File.Exists($"{outside}/secret"));
+        Assert.Equal(owners, await OwnersAsync(outside));
+    }
+
     [RootFact, Trait(Tier.Name, Tier.Slow)]
     public async Task A_node_and_a_local_cluster_warn_if_their_directory_belongs_to_another_user()
     {

@@ -225,6 +225,8 @@ internal static class Backup
     {
         var staging = Directory.Exists(target) ? Path.Combine(target, Unfinished) : $"{target}.{Unfinished}";
         if (Directory.Exists(staging)) Directory.Delete(staging, recursive: true);
+        // The mode also masks what a default ACL of the target grants its owner.
+        if (FileOwner.OtherThanRoot(target) is not null) PrivateFile.CreateDirectory(staging);
         return staging;
     }
 
@@ -238,13 +240,18 @@ internal static class Backup
             return;
         }
 
-        FileOwner.OtherThanRoot(to)?.GiveContents(from);
-        foreach (var child in Directory.GetDirectories(from))
-            Directory.Move(child, Path.Combine(to, Path.GetFileName(child)));
-        foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == Identity.FileName))
-            File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
+        if (FileOwner.OtherThanRoot(to) is { } owner) owner.GiveContents(from, MoveContents);
+        else MoveContents(from);
         Directory.Delete(from);
         DurableFiles.FlushDirectory(to);
+
+        void MoveContents(string source)
+        {
+            foreach (var child in Directory.GetDirectories(source))
+                Directory.Move(child, Path.Combine(to, Path.GetFileName(child)));
+            foreach (var file in Directory.GetFiles(source).OrderBy(f => Path.GetFileName(f) == Identity.FileName))
+                File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
+        }
     }
 
     /// <summary>Checks that the data directories of a new cluster can be created.</summary>

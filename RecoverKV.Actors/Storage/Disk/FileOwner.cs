@@ -11,6 +11,7 @@ namespace RecoverKV.Actors.Storage.Disk;
 internal readonly record struct FileOwner(uint User, uint Group)
 {
     private const int WorkingDirectory = -100, NoFollow = 0x100, EmptyPath = 0x1000, BasicFields = 0x7ff;
+    private const int GroupAndOthers = 0x3f;
 
     /// <summary>The owner of a path, if this process is root's and the owner is another user; otherwise null.</summary>
     public static FileOwner? OtherThanRoot(string path) =>
@@ -29,9 +30,12 @@ internal readonly record struct FileOwner(uint User, uint Group)
     public void Give(SafeFileHandle file) =>
         _ = ChangeOwner((int)file.DangerousGetHandle(), "", User, Group, EmptyPath);
 
-    /// <summary>Gives all that is below a directory of root's to this owner.</summary>
+    /// <summary>Gives all that is below a directory to this owner, if only root can enter it. Any other may contain
+    /// a link of the owner's.</summary>
+    /// <param name="directory">The directory.</param>
+    /// <param name="move">Moves the contents out. It gets a path of the directory that cannot be redirected.</param>
     /// <exception cref="IOException">The directory has been replaced, for example by a link.</exception>
-    public void GiveContents(string directory)
+    public void GiveContents(string directory, Action<string> move)
     {
         var descriptor = UnlockedFile.OpenDescriptor(directory, FileAccess.Read);
         using var handle = new SafeFileHandle(descriptor, ownsHandle: descriptor >= 0);
@@ -39,11 +43,14 @@ internal readonly record struct FileOwner(uint User, uint Group)
             || StatusOf(WorkingDirectory, directory, NoFollow) is not { } named
             || (opened.Device, opened.Inode) != (named.Device, named.Inode))
             throw new IOException($"{directory} was replaced while it was being written");
-        if (opened.User != 0) return;
-        // A directory comes after its contents, so that the owner cannot change a path that is still to be used.
-        var entries = Directory.GetFileSystemEntries(directory, "*", SearchOption.AllDirectories);
-        foreach (var entry in entries.OrderByDescending(path => path.Length))
-            _ = ChangeOwner(descriptor, Path.GetRelativePath(directory, entry), User, Group, NoFollow);
+        var held = $"/proc/self/fd/{descriptor}";
+        if (opened.User == 0 && (opened.Mode & GroupAndOthers) == 0)
+        {
+            foreach (var entry in Directory.GetFileSystemEntries(held, "*", SearchOption.AllDirectories))
+                _ = ChangeOwner(descriptor, Path.GetRelativePath(held, entry), User, Group, NoFollow);
+        }
+
+        move(held);
     }
 
     private static Status? StatusOf(int directory, string path, int flags)
@@ -75,6 +82,7 @@ internal readonly record struct FileOwner(uint User, uint Group)
     {
         [FieldOffset(20)] public readonly uint User;
         [FieldOffset(24)] public readonly uint Group;
+        [FieldOffset(28)] public readonly ushort Mode;
         [FieldOffset(32)] public readonly ulong Inode;
         [FieldOffset(136)] public readonly ulong Device;
     }
