@@ -36,6 +36,9 @@ def keep_writing(space: str, pause: float) -> None:
 
     def put_next(response: str) -> None:
         nonlocal key, value
+        # Each put has one uid or one error. Its other lines, such as the hint for a revert, are no response.
+        if not re.match("$|uid |recoverkv: (?!warning)", response):
+            return
         if response.startswith("uid "):
             stored[space][key] = value
         time.sleep(pause)
