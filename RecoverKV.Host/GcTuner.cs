@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
 
 namespace RecoverKV.Host;
 
@@ -44,8 +45,14 @@ internal static class GcTuner
             GC.RefreshMemoryLimit();
         }
 
+        if (RecordMemory.HasHeapLimit) HeapCheck.Handler = NewHeadroom().Check;
         _ = RunAsync();
     }
+
+    private static HeapHeadroom NewHeadroom() => new(
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, () => GC.GetTotalAllocatedBytes(),
+        () => GC.GetTotalMemory(forceFullCollection: false),
+        () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true));
 
     private static async Task RunAsync()
     {

@@ -8,6 +8,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Actors.Timers;
@@ -83,6 +84,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case Fact journalEvent:
                 replay.Apply(journalEvent, LastSequenceNr);
+                HeapCheck.Run();
                 break;
             case RecoveryCompleted when replay.Complete(LastSequenceNr) is { } damage:
                 OnRecoveryFailure(damage);
@@ -216,6 +218,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         core.Effects.Clear();
         PersistEvents();
         replica.AfterEffects(now);
+        HeapCheck.Run();
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => SequencerLink.Supervision;

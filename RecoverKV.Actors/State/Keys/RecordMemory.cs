@@ -39,7 +39,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     private const int Removed = -1;
 
     // With a limit, .NET reports that as the available memory. The threshold is 90% of the whole.
-    private static readonly Lazy<bool> HasHeapLimit = new(static () =>
+    private static readonly Lazy<bool> IsHeapLimited = new(static () =>
         GC.GetGCMemoryInfo() is var gc && gc.TotalAvailableMemoryBytes <= gc.HighMemoryLoadThresholdBytes);
 
     private readonly Paged<Segment> _segments = new();
@@ -54,6 +54,9 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         public int Live { get; set; }
         public readonly int FreeBytes => Bytes.Length - Used;
     }
+
+    /// <summary>Whether the heap of the process has a limit. The first call decides.</summary>
+    public static bool HasHeapLimit => IsHeapLimited.Value;
 
     /// <summary>The size of the live records.</summary>
     public long LiveBytes { get; private set; }
@@ -81,8 +84,11 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <remarks>Pinning puts large arrays on a heap apart from short-lived ones, which would leave gaps between them
     /// that are not returned to the operating system. That heap is never compacted, so under a heap limit its own gaps
     /// could take all the memory.</remarks>
-    public static byte[] Allocate(int size) =>
-        GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4 && !HasHeapLimit.Value);
+    public static byte[] Allocate(int size)
+    {
+        HeapCheck.Run();
+        return GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4 && !HasHeapLimit);
+    }
 
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {
