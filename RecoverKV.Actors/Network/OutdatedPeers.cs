@@ -13,8 +13,8 @@ internal static class OutdatedPeers
     /// <summary>What nodes since 0.4.0 put in the request's field for a key space.</summary>
     public const string ReleaseMark = "*";
 
-    /// <summary>What this node states in a handshake: 7 for 0.7.</summary>
-    public const int OwnRelease = 7;
+    /// <summary>What this node states in a handshake: 8 for 0.8.</summary>
+    public const int OwnRelease = 8;
 
     public const string Refusal = "a node of 0.4.0 or earlier cannot work with one of 0.6.0 or later; upgrade all "
         + "nodes release by release to 0.5.0 first, or stop all nodes and upgrade them together";

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds this program and release 0.6.0, and runs check.py. It installs Helm and Kubernetes if they are missing.
+# Builds this program and release 0.7.0, and runs check.py. It installs Helm and Kubernetes if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv
@@ -15,12 +15,12 @@ fi
 type -P weed > /dev/null || micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs
 type -P etcd ip openssl curl > /dev/null \
   || { apt-get update -qq && apt-get install -y -qq etcd-server iproute2 openssl curl; }
-if [ ! -d "$cache/release-0.6.0" ]; then
+if [ ! -d "$cache/release-0.7.0" ]; then
   mkdir -p "$cache"
   source=$(mktemp -d)
-  git archive 13f5a450 | tar -xC "$source"
-  .ci/build "$source/RecoverKV.Host" -c Release -v quiet -p:RunAnalyzers=false -o "$cache/release-0.6.0.$$"
-  mv "$cache/release-0.6.0.$$" "$cache/release-0.6.0"
+  git archive 09bb9e49 | tar -xC "$source"
+  .ci/build "$source/RecoverKV.Host" -c Release -v quiet -p:RunAnalyzers=false -o "$cache/release-0.7.0.$$"
+  mv "$cache/release-0.7.0.$$" "$cache/release-0.7.0"
   rm -rf "$source"
 fi
 .ci/build specs/RecoverKV.Chaos -c Release -v quiet

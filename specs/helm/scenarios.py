@@ -11,9 +11,9 @@ from certmanager import CertManager
 from kubernetes import run, wait_for
 from release import CHART, ROOT, WAIT
 
-RELEASE_0_6_0 = "13f5a450"
-PROGRAM_0_6_0 = pathlib.Path(
-    os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "recoverkv/release-0.6.0/recoverkv")
+RELEASE_0_7_0 = "09bb9e49"
+PROGRAM_0_7_0 = pathlib.Path(
+    os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "recoverkv/release-0.7.0/recoverkv")
 AUTH, ETCD, SPARE = "auth.enabled=true", "etcd.enabled=true", "spareCount=1"
 CERT_MANAGER = "tls.certManager.enabled=true,tls.certManager.issuerRef.name=ca"
 
@@ -204,27 +204,27 @@ def plain(release):
 
 
 def upgrade(release):
-    assert PROGRAM_0_6_0.exists(), f"{PROGRAM_0_6_0} is missing; run.sh builds it"
+    assert PROGRAM_0_7_0.exists(), f"{PROGRAM_0_7_0} is missing; run.sh builds it"
     archive = subprocess.check_output(
-        ["git", "-c", f"safe.directory={ROOT}", "-C", ROOT, "archive", RELEASE_0_6_0, "docker/helm"])
+        ["git", "-c", f"safe.directory={ROOT}", "-C", ROOT, "archive", RELEASE_0_7_0, "docker/helm"])
     subprocess.run(["tar", "-xC", release.namespace.folder], input=archive, check=True)
     release.start(release.create_certificates(), ETCD)
-    release.kubelet.programs["recoverkv:0.6.0"] = PROGRAM_0_6_0
+    release.kubelet.programs["recoverkv:0.7.0"] = PROGRAM_0_7_0
     release.helm(3, chart=release.namespace.folder / "docker/helm/recoverkv")
     release.recoverkv("user", "add", "root", "--no-password")
     release.recoverkv("user", "add", "admin", "--no-password", "--role", "root")
     release.recoverkv("auth", "enable")
-    release.expect(3, "the chart of 0.6.0 creates a cluster")
+    release.expect(3, "the chart of 0.7.0 creates a cluster")
     secret = release.shared_secret()
     wait_for("DNS", lambda: all(release.kubelet.dns.is_known_everywhere(pod.address) for pod in release.pods(3)))
     with release.rolling_update():
         release.namespace.helm("upgrade", "recoverkv", CHART, "--reuse-values", *WAIT)
     release.expect(3, "the present chart and program take it over")
-    assert secret == release.shared_secret() and "0.6.0" not in release.recoverkv("status", "--json")
+    assert secret == release.shared_secret() and "0.7.0" not in release.recoverkv("status", "--json")
     release.lose_volumes(0)
     release.expect(3, "a pod that has lost its volume rejoins it")
     release.rollback("1")
-    release.expect(3, "a rollback returns to the chart and the program of 0.6.0")
+    release.expect(3, "a rollback returns to the chart and the program of 0.7.0")
 
 
 def pool(release):

@@ -50,9 +50,9 @@ make_arm64() {
 }
 
 # The Debian package of the last release.
-make_release_0_6_0() {
+make_release_0_7_0() {
   mkdir source
-  git -C "$root" archive 13f5a450 | tar -xC source
+  git -C "$root" archive 09bb9e49 | tar -xC source
   RunAnalyzers=false source/packaging/build.sh built
   mv built/*.deb .
   rm -rf source built

@@ -23,7 +23,7 @@ check_lintian() {
   echo "ok - lintian has no errors but $(grep -c '^E:' "$work/lintian" || true) of the bundled runtime"
 }
 
-check_systemd() { cached amd64; cached release_0_6_0; isolated "$here/systemd.sh"; }
+check_systemd() { cached amd64; cached release_0_7_0; isolated "$here/systemd.sh"; }
 
 check_container() {
   cached amd64

@@ -6,7 +6,7 @@ checkout=$root patience=600
 . "$here/guests.sh"
 cd "$work"
 ln -s "$packages" artifacts
-new=$(basename artifacts/*_amd64.deb) old=$(basename "$cache"/release_0_6_0/*.deb)
+new=$(basename artifacts/*_amd64.deb) old=$(basename "$cache"/release_0_7_0/*.deb)
 
 # The administrator is root already.
 admin() { bash -eo pipefail -c "sudo() { \"\$@\"; }; $*"; }
@@ -35,7 +35,7 @@ compare() {
 start_three() {
   local step
   for n in 1 2 3; do wait_for on $n true; done
-  scp "$cache/release_0_6_0/$old" root@10.0.0.3:
+  scp "$cache/release_0_7_0/$old" root@10.0.0.3:
   on 3 apt-get install -y "./$old"
   mapfile -t steps < <(commands "Start three nodes" | sed "1d; \$d; /node3.install/s/$new//")
   for step in "${steps[@]}"; do admin "$step"; done
@@ -49,10 +49,10 @@ start_three() {
 }
 
 upgrade() {
-  kv status --json | grep -F '"0.6.0'
+  kv status --json | grep -F '"0.7.0'
   on 3 apt-get install -y "./$new"
   serves 3
-  wait_for eval '[[ $(kv status --json) != *\"0.6.0* ]]'
+  wait_for eval '[[ $(kv status --json) != *\"0.7.0* ]]'
   on 3 '/opt/recoverkv/bin/recoverkv --version && ls /opt/recoverkv/docker/monitoring && [ -z "$(dpkg -V recoverkv)" ]'
 }
 
@@ -118,7 +118,7 @@ add_node() {
 
 for n in 1 2 3; do boot_slowed $n; done
 after_each=compare
-check "three nodes start, one of them from the package of 0.6.0" start_three
+check "three nodes start, one of them from the package of 0.7.0" start_three
 check "apt upgrades that node" upgrade
 check "an application, the metrics and a backup work in the unit's sandbox" application
 check "a node takes a renewed certificate without a restart" renew

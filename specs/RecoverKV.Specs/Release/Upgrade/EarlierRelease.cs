@@ -19,6 +19,7 @@ internal sealed record EarlierRelease(string Version, string Program, string App
         ["0.4.0"] = "99580e45",
         ["0.5.0"] = "6aa12d8b",
         ["0.6.0"] = "13f5a450",
+        ["0.7.0"] = "09bb9e49",
     };
 
     public bool HasEtcdApi => Version != "0.1.1";
