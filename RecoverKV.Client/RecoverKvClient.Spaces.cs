@@ -29,24 +29,26 @@ public sealed partial class RecoverKvClient
     /// <summary>Creates a key space from a backup, and waits until a quorum of its replicas has the data.</summary>
     /// <param name="name">The name of the new space.</param>
     /// <param name="backup">A file from <c>recoverkv backup</c>.</param>
-    /// <param name="bumpRevision">What to add to the revision and the uid; 0 keeps them and the key history.</param>
+    /// <param name="bumpRevision">What to add to the revision and the uid. With -1, they continue above all that
+    /// clients can have seen. 0 keeps them, the key history and the leases.</param>
     /// <param name="options">Its settings.</param>
     /// <param name="administrator">A user to give the role root. As in <see cref="CreateSpaceAsync"/>, but there is no
     /// default if the backup has authentication enabled.</param>
     /// <param name="cancellationToken">Cancels the restore.</param>
     /// <exception cref="SpaceException">It was refused.</exception>
     public async Task<SpaceInfo> RestoreSpaceAsync(
-        string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
+        string name, Stream backup, long bumpRevision = -1, SpaceOptions? options = null,
         SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
-        (await UploadAsync(new(Checked(name), SetupOf(options, administrator)), backup, bumpRevision, cancellationToken)
-            .ConfigureAwait(false)).Spaces![0];
+        (await UploadAsync(
+            new(Checked(name), SetupOf(options, administrator)), backup, bumpRevision == -1 ? null : bumpRevision,
+            cancellationToken).ConfigureAwait(false)).Spaces![0];
 
     /// <summary>Sends the command that begins a restore, then the backup, and finishes it.</summary>
     internal async Task<PoolResult> UploadAsync(
-        PoolCommand.BeginRestore first, Stream backup, long bumpRevision, CancellationToken cancellationToken)
+        PoolCommand.BeginRestore first, Stream backup, long? bumpRevision, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
-        ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
+        ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision ?? 0, nameof(bumpRevision));
         var begin = first with { Bump = bumpRevision };
         var begun = await SendAsync(begin, cancellationToken).ConfigureAwait(false);
         try

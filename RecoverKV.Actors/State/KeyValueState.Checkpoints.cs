@@ -62,6 +62,9 @@ public sealed partial class KeyValueState
     internal void Restore(IEnumerable<AccessRecord> records) =>
         _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
 
+    /// <summary>R16: gives an offline state the users and roles of a later point of its log.</summary>
+    internal void TakeLater(AccessState users) => _access = users.After(Applied);
+
     /// <summary>R10: restores a lease into a new state.</summary>
     /// <exception cref="FormatException">It has been restored already.</exception>
     internal void Restore(LeaseRecord lease)

@@ -68,6 +68,9 @@ internal abstract record PoolCommand
     public abstract record NewSpace(string Space) : OnSpace(Space)
     {
         public Guid SpaceId { get; init; } = Guid.NewGuid();
+
+        /// <summary>Whether it gets the users of its data, although its store has had others since.</summary>
+        public bool RestoresUsers { get; init; }
     }
 
     /// <summary>What the operator chooses for a space that is empty or comes from a backup.</summary>
@@ -86,7 +89,11 @@ internal abstract record PoolCommand
         /// <summary>Whether the replaced store is not kept.</summary>
         public bool Erases { get; init; }
 
-        public long Bump { get; init; }
+        /// <summary>What is added to the revision and the uid; null leaves that to the pool.</summary>
+        public long? Bump { get; init; }
+
+        /// <summary>Whether the leases stay valid in spite of the bump, as in an import.</summary>
+        public bool KeepsLeases { get; init; }
 
         /// <summary>The <see cref="StoreFigures.FileBytes"/> of the backup's data.</summary>
         public long FileBytes { get; init; }
@@ -105,7 +112,8 @@ internal abstract record PoolCommand
     {
         public string? NewName { get; init; }
 
-        public long Bump { get; init; }
+        /// <summary>The value of <c>--bump-revision</c>; null if it is absent.</summary>
+        public long? Bump { get; init; }
     }
 
     public sealed record Rescue(string Space) : Revive(Space);

@@ -13,12 +13,14 @@ internal enum PoolAction
 }
 
 /// <summary>The released JSON of a <see cref="PoolCommand"/>: one object with the fields of all commands.</summary>
+/// <remarks>Without <c>Renumbers</c>, a <c>Bump</c> of 0 keeps the numbers of a backup, and leaves those of a revived
+/// store to the pool. A higher one then keeps the leases of a backup.</remarks>
 internal sealed record PoolWire(
     PoolAction Action, Guid Token = default, string? Space = null, Guid SpaceId = default, SpaceOptions? Options = null,
     string? Administrator = null, byte[]? PasswordHash = null, string? Node = null, string[]? Nodes = null,
     string? To = null, bool IsForced = false, bool IsDryRun = false, bool IsLasting = false, PoolAction? Planned = null,
     string? Store = null, Guid? Displaces = null, bool Erases = false, byte[]? Data = null, long Offset = 0,
-    long Bump = 0, long FileBytes = 0)
+    long Bump = 0, long FileBytes = 0, bool? Renumbers = null, bool? RestoresUsers = null)
 {
     public static byte[] Encode(PoolCommand command)
     {
@@ -66,7 +68,8 @@ internal sealed record PoolWire(
             Create c => new PoolWire(PoolAction.Create).With(c.Setup),
             BeginRestore c => new PoolWire(
                 c.Replaces ? PoolAction.BeginReplace : PoolAction.BeginRestore, IsForced: c.IsForced, Erases: c.Erases,
-                Bump: c.Bump, FileBytes: c.FileBytes).With(c.Setup),
+                Bump: c.Bump ?? 0, FileBytes: c.FileBytes, Renumbers: c.Bump == 0 || c.KeepsLeases ? null : true)
+                .With(c.Setup),
             Upload c => new(PoolAction.Upload, SpaceId: c.SpaceId, Data: c.Data, Offset: c.Offset),
             FinishRestore c => Of(c.Begin) with { Action = PoolAction.FinishRestore },
             Abandon c => new(PoolAction.Delete, SpaceId: c.SpaceId),
@@ -76,8 +79,11 @@ internal sealed record PoolWire(
             _ => throw new UnreachableException(),
         };
         if (command is OnSpace named) wire = wire with { Space = named.Space, Store = named.Store };
-        if (command is NewSpace made) wire = wire with { SpaceId = made.SpaceId };
-        return command is Revive revive ? wire with { To = revive.NewName, Bump = revive.Bump } : wire;
+        if (command is NewSpace made)
+            wire = wire with { SpaceId = made.SpaceId, RestoresUsers = made.RestoresUsers ? true : null };
+        return command is Revive revive
+            ? wire with { To = revive.NewName, Bump = revive.Bump ?? 0, Renumbers = revive.Bump == 0 ? false : null }
+            : wire;
     }
 
     private PoolWire With(Choices setup) =>
@@ -112,11 +118,19 @@ internal sealed record PoolWire(
             _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
         };
         if (command is OnSpace named) command = named with { Store = Store };
-        if (command is NewSpace made) command = made with { SpaceId = SpaceId };
-        if (command is Revive revive) command = revive with { NewName = To, Bump = Bump };
+        if (command is NewSpace made) command = made with { SpaceId = SpaceId, RestoresUsers = RestoresUsers == true };
+        if (command is Revive revive)
+            command = revive with { NewName = To, Bump = Bump == 0 && Renumbers != false ? null : Bump };
         return command with { Token = Token, IsDryRun = IsDryRun };
 
-        BeginRestore Begin() =>
-            new(space, setup) { IsForced = IsForced, Erases = Erases, Bump = Bump, FileBytes = FileBytes };
+        BeginRestore Begin() => new(space, setup)
+        {
+            IsForced = IsForced,
+            Erases = Erases,
+            Bump = Bump == 0 && Renumbers == true ? null : Bump,
+            KeepsLeases = Bump > 0 && Renumbers != true,
+            RestoresUsers = RestoresUsers == true,
+            FileBytes = FileBytes,
+        };
     }
 }

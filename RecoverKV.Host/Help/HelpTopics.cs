@@ -622,13 +622,13 @@ internal static class HelpTopics
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. The cluster has a
             new ID, so clients of the old cluster must reconnect. Existing data is never overwritten.
 
-            Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster. A cluster
-            from an archive is bumped by default, to 1000000000 above the last write in the archive.
+            Revisions, uids and fencing tokens continue above all that clients can have seen, and earlier leases expire.
+            A snapshot of etcd keeps both. An earlier point of an archive gets its latest users.
 
             It restores one key space, which --space selects from an archive; `pool restore` restores all. With
             --into-space, the data becomes a new key space of a running pool, as with `space restore`.
             """,
-            "recoverkv restore monday.rkv restored --bump-revision 1000000000",
+            "recoverkv restore monday.rkv drill --nodes node1 --bump-revision 0",
             "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051",
             "recoverkv restore s3://backups/kv restored --key-file archive.keys --time 1h"),
         "archive" => new(
@@ -697,7 +697,7 @@ internal static class HelpTopics
             docs/operate/recovery.md first.
             """,
             "recoverkv rescue rescued data/node3 data/node1/damaged-*",
-            "recoverkv rescue rescued data/node3 --bump-revision 1000000000"),
+            "recoverkv rescue rescued data/node3 --nodes node1"),
         "bench" => new(
             """
             By default, a benchmark starts a temporary three-node cluster. With --contact or RECOVERKV_CONTACT it uses a

@@ -15,7 +15,7 @@ internal static class PoolDataTopics
         "pool restore" => new(
             """
             Writes complete data directories, with the settings and users of each key space. It needs no running
-            cluster, and never overwrites data. Revisions are bumped as by `restore`.
+            cluster, and never overwrites data. Revisions and leases continue as after `restore`.
 
             --time applies to all spaces. --cluster, --revision and --uid apply only to the default space, which has
             the catalogue.
@@ -28,8 +28,8 @@ internal static class PoolDataTopics
         "space restore" => new(
             """
             If the name has several clusters in an archive, the pool's records select one, or the command lists them.
-            With --replace, the old data is kept for `space undo`, and the revision continues 1000000000 above the old
-            space's. On a terminal, the command asks before another store's data replaces the space.
+            With --replace, the old data is kept for `space undo`, and the space keeps its present users. On a terminal,
+            the command asks before another store's data replaces the space.
             """,
             "recoverkv space restore team-a s3://backups/kv --replace --time 10m",
             "recoverkv space restore copy monday --space team-a --quota 2GiB"),

@@ -52,9 +52,9 @@ internal static class SpaceTopics
             "recoverkv space delete team-a --confirm team-a --erase --cluster 3f2a"),
         "space undo" => new(
             """
-            Brings back a store from `space list --deleted`, with its users and settings. It gets a new cluster ID, so
-            restart its clients. A space that has replaced it is kept in turn. If an unrelated space has the name, use
-            --as.
+            Brings back a store from `space list --deleted`, with its settings and latest users. It gets a new cluster
+            ID, so restart its clients. A space that has replaced it is kept in turn. If an unrelated space has the
+            name, use --as.
             """,
             "recoverkv space undo team-a",
             "recoverkv space undo team-a --cluster 3f2a --as team-a-old"),

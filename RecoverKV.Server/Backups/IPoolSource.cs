@@ -4,8 +4,12 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Backups;
 
-/// <summary>A verified backup file, the bump of its revision, and its point if it comes from an archive.</summary>
-internal sealed record SpaceCopy(string File, BackupInfo Info, long Bump, Point? Point = null);
+/// <summary>A verified backup file, what its restore changes, and its point if it comes from an archive.</summary>
+internal sealed record SpaceCopy(string File, BackupInfo Info, RestoreEdit Edit, Point? Point = null)
+{
+    /// <summary>Where its new store starts.</summary>
+    public BackupInfo Start => Edit.StartOf(Info);
+}
 
 /// <summary>What a pool is restored from. Each read gets a path for a temporary file, and reports bad data with an
 /// <see cref="ArchiveException"/> or a <see cref="BadBackupException"/>.</summary>

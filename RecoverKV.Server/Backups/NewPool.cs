@@ -43,16 +43,16 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
 
     /// <summary>Writes the default space, and returns its new cluster id.</summary>
     public Guid WriteDefault(SpaceCopy copy) =>
-        Backup.WriteReplicas(copy.File, copy.Info.Bumped(copy.Bump), members, node => _staging[node]);
+        Backup.WriteReplicas(copy.File, copy.Info, copy.Edit, members, node => _staging[node]);
 
     /// <summary>Writes another space, and returns its new record.</summary>
     public SpaceRecord Write(SpaceRecord old, string[] nodes, SpaceCopy copy)
     {
-        var info = copy.Info.Bumped(copy.Bump);
+        var info = copy.Start;
         var space = PoolRestoration.Successor(
             old, Guid.NewGuid(), nodes, new(info.At.Value, info.Totals.Revision, info.Totals.Keys));
         var cluster = Backup.WriteReplicas(
-            copy.File, info, [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
+            copy.File, copy.Info, copy.Edit, [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
             node => DeviceNames.Combine(RootOf(node), space.Directory));
         return space with { Cluster = cluster };
     }

@@ -21,6 +21,9 @@ internal sealed class PoolArchive(
     private ArchivedSpaces? _spaces;
     private bool _hasExactCatalogue;
 
+    /// <summary>Whether each space gets the users of its point, and not its latest ones.</summary>
+    public bool RestoresUsers { get; init; }
+
     /// <inheritdoc/>
     public async Task<(SpaceCopy Copy, RecordedSpaces Spaces)> ReadDefaultAsync(
         string temporary, CancellationToken cancellation)
@@ -74,13 +77,16 @@ internal sealed class PoolArchive(
     }
 
     private ArchiveReader ReaderOf(ClusterArchive archive, Action<string, double> show) =>
-        new(archive, show, text => progress.Report($"warning: {archive.Space}: {text}"));
+        new(archive, show, text => progress.Report($"warning: {archive.Space}: {text}"))
+        {
+            KeepsLatestUsers = !RestoresUsers,
+        };
 
     private Task<SpaceCopy> SaveAsync(
         Replay replay, List<StoreFigures> reached, string file, CancellationToken cancellation) =>
         OwnThread.Run(() =>
         {
             replay.Save(file, withHistory: bump.Keeps, cancellation);
-            return new SpaceCopy(file, replay.Info, bump.Above(replay.Info, reached), replay.Point);
+            return new SpaceCopy(file, replay.Info, bump.EditOf(replay.Info, reached), replay.Point);
         }, cancellation);
 }

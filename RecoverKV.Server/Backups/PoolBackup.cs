@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Backups;
@@ -8,8 +9,8 @@ namespace RecoverKV.Server.Backups;
 /// <summary>A directory with a backup <c>NAME.rkv</c> of each key space. That of the default space has the catalogue,
 /// which says what a complete one contains.</summary>
 /// <param name="directory">Its path.</param>
-/// <param name="bump">What a restore adds to each revision.</param>
-internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
+/// <param name="bump">How a restore changes each revision.</param>
+internal sealed class PoolBackup(string directory, RevisionBump bump = default) : IPoolSource
 {
     /// <summary>False also for an archive that somebody has put a backup into.</summary>
     public bool Exists =>
@@ -22,7 +23,7 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
     {
         var file = FileOf(SpaceName.Default);
         var info = Backup.Verify(file);
-        return (new SpaceCopy(file, info, bump), RecordedSpaces.Of(file, info));
+        return (new SpaceCopy(file, info, bump.EditOf(info, [])), RecordedSpaces.Of(file, info));
     }
 
     /// <exception cref="BadBackupException">The file is missing, damaged, or another space's.</exception>
@@ -31,7 +32,7 @@ internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
         var file = FileOf(space.Name);
         var info = Backup.Verify(file);
         return space.Cluster == Guid.Empty || space.Cluster == info.Cluster
-            ? new SpaceCopy(file, info, bump)
+            ? new SpaceCopy(file, info, bump.EditOf(info, []))
             : throw new BadBackupException(
                 $"{file} is a backup of cluster {info.Cluster}, but the catalogue has {space.Cluster} for this space");
     }

@@ -89,7 +89,7 @@ internal sealed class ImportRun(
     {
         var copied = await CopyAsync(backup, cancellation);
         progress.Report("creating the data directories");
-        var (_, cluster) = Backup.Restore(backup, target, nodes, copied.Bump, checkpoint =>
+        var (_, cluster) = Backup.Restore(backup, target, nodes, new(copied.Bump, KeepsLeases: true), checkpoint =>
         {
             cancellation.ThrowIfCancellationRequested();
             ImportVerifier.CheckNode(checkpoint, copied.Source.Totals);

@@ -53,12 +53,10 @@ internal sealed class Disasters(World world)
 
     private async Task<StoreFigures> BumpAsync(string name, Guid cluster, StoreFigures data)
     {
-        if (!world.HasArchive) return data;
         using var store = new ArchiveListing(world);
         var source = new ClusterArchive(store, name, cluster, () => throw new NotSupportedException());
-        var bump = default(RevisionBump).Above(
-            new(cluster, new(data.Uid), new(data.Revision, data.Keys, 0, 0, 0), 0),
-            await RevisionBump.ReachedAsync(source, name, world.Trace, default));
+        var reached = world.HasArchive ? await RevisionBump.ReachedAsync(source, name, world.Trace, default) : [];
+        var bump = new RevisionBump().Above(data, reached, world.Process.Time.GetUtcNow());
         return data with { Uid = data.Uid + bump, Revision = data.Revision + bump };
     }
 

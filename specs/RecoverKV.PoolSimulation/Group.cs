@@ -50,6 +50,13 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
     public bool RepeatsRevisions { get; } = world.Archived(name).Values
         .Any(other => other.Revision > start.Revision || other.Uid > start.Uid);
 
+    /// <summary>An earlier store of its name that it does not start above, even if nothing records it.</summary>
+    public Group? Repeats { get; } = world.Groups.Values.FirstOrDefault(other => other.Name == name
+        && other.HasClients && (other.Data.Revision >= start.Revision || other.Data.Uid >= start.Uid));
+
+    /// <summary>Whether a client has written to it.</summary>
+    public bool HasClients { get; private set; }
+
     /// <summary>The store whose replica it was made from, and what that replica had.</summary>
     public (Group Group, StoreFigures Data)? Origin { get; init; }
 
@@ -93,6 +100,7 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
         if (catalogue.ById.GetValueOrDefault(id) is not { } space || !catalogue.IsCurrent(space)) return;
         HasServed |= IsServing = space.Phase == SpacePhase.Open;
         if (IsServing && world.Random.Chance(0.3))
+            HasClients = true;
             Data = new(Data.Uid + 2, Data.Revision + 1, Data.Keys + (IsFull ? 0 : 1));
         if (IsServing && world.Random.Chance(0.5)) world.Archive(name, Cluster, Data);
         if (!world[Leader].IsCutOff) CatchUp();

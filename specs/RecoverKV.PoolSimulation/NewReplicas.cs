@@ -1,6 +1,7 @@
 using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -92,7 +93,10 @@ internal sealed class NewReplicas(World world, Machine machine, SimulatedNode no
         await CopyAsync(space.Id, Math.Max(2 * bytes, files), World.CopySeconds(data));
         if (world.Groups.ContainsKey(space.Id)) return;
         world.Room.Loading(machine, space, bytes);
-        var start = data with { Uid = data.Uid + call.Bump, Revision = data.Revision + call.Bump };
+        var bump = call.Reached is null
+            ? call.Bump
+            : new RevisionBump().Above(data, [call.Reached], node.Time.GetUtcNow());
+        var start = data with { Uid = data.Uid + bump, Revision = data.Revision + bump };
         world.Add(new Group(world, space.Id, space.Name, start, [node.Self])
         {
             Origin = source is null ? null : (source, data),

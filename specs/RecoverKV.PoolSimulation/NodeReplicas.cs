@@ -1,3 +1,4 @@
+using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
@@ -130,6 +131,9 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
             case NodeCall.Upload upload:
                 await _new.ReceiveAsync(upload);
                 break;
+            case NodeCall.UploadEmpty(var space):
+                await _new.ReceiveAsync(new(space, 0, JsonSerializer.SerializeToUtf8Bytes(new StoreFigures(0, 1))));
+                break;
             case NodeCall.Prepare prepare:
                 return await _new.PrepareAsync(prepare);
         }
@@ -150,6 +154,7 @@ internal sealed class NodeReplicas(World world, Machine machine, SimulatedNode n
         {
             Default = new ReplicaReport(Guid.Empty)
             {
+                Uid = world.Root.Data.Uid,
                 IsServing = !machine.IsSpare,
                 Leads = world.Root.Leader == machine,
                 Members = members,

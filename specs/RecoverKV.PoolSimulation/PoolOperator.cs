@@ -99,6 +99,7 @@ internal sealed class PoolOperator(World world)
         {
             SpaceId = Random.Guid(),
             Options = AnyOptions(),
+            Renumbers = !isEmpty && Random.Chance(0.5) ? true : null,
         };
         await (command.Action == PoolAction.Create ? SendAsync(command) : SendAsync(command, AnyBackup()));
     }
@@ -147,7 +148,8 @@ internal sealed class PoolOperator(World world)
                 || (deletes || action == PoolAction.BeginReplace) && Random.Chance(0.2),
             IsForced = Random.Chance(0.2),
             FileBytes = backup?.Keys * Group.BytesPerKey ?? 0,
-            Bump = action == PoolAction.BeginReplace ? Random.OneOf(0, 1_000_000_000) : 0,
+            Bump = action == PoolAction.BeginReplace ? Random.OneOf(0, 1000) : 0,
+            Renumbers = action == PoolAction.BeginReplace && Random.Chance(0.7) ? true : null,
         };
         var (isOwed, result) = (backup is not null && world.Promises.Owes(typed, store, list), (PoolResult?)null);
         for (var run = 0; run == 0 || run < 3 && Random.Chance(result is null ? 0.7 : 0.1); run++)

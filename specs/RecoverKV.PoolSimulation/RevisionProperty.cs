@@ -3,8 +3,9 @@ using RecoverKV.Client.Spaces;
 
 namespace RecoverKV.PoolSimulation;
 
-/// <summary>No revision or uid that the archive knows is used again without a warning. That is in the command's result,
-/// and in the log, because the command may have been interrupted.</summary>
+/// <summary>A space that is created or restored without options starts above all stores of its name. With options, no
+/// revision or uid that the archive knows is used again without a warning. That is in the command's result, and in the
+/// log, because the command may have been interrupted.</summary>
 internal sealed class RevisionProperty(World world)
 {
     private const string Name = "no revision repeats silently";
@@ -26,6 +27,9 @@ internal sealed class RevisionProperty(World world)
 
     public void Done(PoolWire command, PoolResult result)
     {
+        if (command is { Action: PoolAction.Create } or { Renumbers: true, Bump: 0 }
+            && world.Groups.GetValueOrDefault(command.SpaceId) is { Repeats: { } earlier } made)
+            world.Violate(Name, $"{made} does not start above {earlier}");
         if (world.Groups.GetValueOrDefault(command.SpaceId) is { RepeatsRevisions: true } group
             && result.Warnings?.Any(Warns) != true)
             world.Violate(Name, $"{command.Action} gave no warning about {group}");

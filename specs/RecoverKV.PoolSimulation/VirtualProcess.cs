@@ -51,7 +51,7 @@ internal sealed class VirtualProcess(EventLoop loop) : SynchronizationContext
 
         public override long GetTimestamp() => loop.Now.Ticks;
 
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + loop.Now;
+        public override DateTimeOffset GetUtcNow() => new DateTimeOffset(2027, 6, 1, 0, 0, 0, default) + loop.Now;
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {

@@ -15,8 +15,9 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
     /// <summary>So many views are not made while a replica is away: one each millisecond for seven weeks.</summary>
     public const long EpochsAhead = 1L << 32;
 
-    /// <summary>Nor so many uids given: a million each second for half a year.</summary>
-    public const long UidsAhead = 1L << 44;
+    /// <summary>Nor so many uids given or skipped by restores: a million each second for seventy years. The id of a
+    /// key's own lease, which is a multiple of a uid, fits up to here.</summary>
+    public const long UidsAhead = 1L << 51;
 
     /// <summary>Uids, epochs and rounds are below this, and so far from the end of their type that no sum of two
     /// overflows.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -108,6 +109,20 @@ internal sealed class AccessState
 
     /// <summary>Returns a copy with this entry, which replaces any entry with the same id.</summary>
     public AccessState With(AccessEntry entry) => With(AccessRecord.Of(entry));
+
+    /// <summary>Returns a copy for a state at an earlier uid, whose next writes must not repeat an id.</summary>
+    public AccessState After(Uid uid)
+    {
+        var (state, spare) = (Empty, FirstImportedId / 2);
+        foreach (var entry in Records.Values.Select(record => record.Decode()))
+        {
+            while (Records.ContainsKey(spare) || state.Records.ContainsKey(spare)) spare++;
+            var isAhead = entry is not AccessSwitch && entry.Id > uid.Value && entry.Id < FirstImportedId / 2;
+            state = state.With(isAhead ? entry with { Id = spare } : entry);
+        }
+
+        return state;
+    }
 
     /// <summary>Returns a copy without this user.</summary>
     public AccessState Without(UserEntry user) => new(WithoutRecord(user.Id) with { Users = Users.Remove(user.Name) });

@@ -16,6 +16,9 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
 internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
+    /// <summary>Whether it was converted from the data of etcd.</summary>
+    public bool IsFromEtcd => Cluster == Guid.Empty;
+
     /// <summary>
     /// The same keys with the revision raised by <paramref name="bump"/>, and all earlier revisions compacted. The uid
     /// is raised too: uids identify versions in conditional writes and are the ids of client leases, so they must not
@@ -29,7 +32,9 @@ internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int 
         // A node that starts with an empty disk refuses uids above UidsAhead. Half of that is left for future writes.
         var limit = Math.Max(0, MessageValidator.UidsAhead / 2 - At.Value);
         if (bump > limit)
-            throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {limit}");
+            throw new BadBackupException(
+                $"the revision cannot be bumped by {bump}; check --bump-revision and this machine's clock. The data is "
+                + $"at uid {At}, which allows at most {limit}");
         var revision = Totals.Revision + bump;
         return this with
         {
@@ -146,23 +151,23 @@ internal static class Backup
     /// <param name="path">The backup.</param>
     /// <param name="directory">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
-    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, uid and key history.</param>
+    /// <param name="edit">What changes in the data.</param>
     /// <param name="check">Gets the path of each node's checkpoint before any directory appears, and may throw.</param>
     /// <returns>The backup, and the id of the new cluster.</returns>
     /// <exception cref="BadBackupException">The backup is unusable, or a target directory has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, string directory, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
-        Restore(path, Verify(path), directory, nodes, bump, check);
+        string path, string directory, IReadOnlyList<string> nodes, RestoreEdit edit = default,
+        Action<string>? check = null) =>
+        Restore(path, Verify(path), directory, nodes, edit, check);
 
     /// <summary>Restores a backup that has just been written or verified, without verifying it again. Unless it
     /// <paramref name="hurries"/>, it syncs in small steps, which leaves the disk to a running node.</summary>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, BackupInfo backup, string directory, IReadOnlyList<string> nodes, long bump,
+        string path, BackupInfo backup, string directory, IReadOnlyList<string> nodes, RestoreEdit edit,
         Action<string>? check = null, bool hurries = false)
     {
-        var info = backup.Bumped(bump);
+        var view = FirstView(edit.StartOf(backup), nodes);
         CheckTargets(directory, nodes);
-        var view = FirstView(info, nodes);
         var made = new List<(string From, string To)>();
         var first = DurableFiles.FirstMissing(directory);
         try
@@ -172,7 +177,7 @@ internal static class Backup
                 var target = Path.Combine(directory, member.Node.Name);
                 var temporary = NewStaging(target);
                 made.Add((temporary, target));
-                Restore(path, temporary, member, view, info, hurries);
+                Restore(path, backup, edit, temporary, member, view, hurries);
                 check?.Invoke(Path.Combine(temporary, CheckpointFile.Name));
             }
 
@@ -194,10 +199,10 @@ internal static class Backup
     /// <summary>Writes the replicas of a new cluster to directories that the caller puts in place, and returns the
     /// cluster's id. <paramref name="directoryOf"/> gets the id of a node.</summary>
     public static Guid WriteReplicas(
-        string path, BackupInfo bumped, IReadOnlyList<string> nodes, Func<string, string> directoryOf)
+        string path, BackupInfo backup, RestoreEdit edit, IReadOnlyList<string> nodes, Func<string, string> directoryOf)
     {
-        var view = FirstView(bumped, nodes);
-        foreach (var member in view.Members) Restore(path, directoryOf(member.Node.Name), member, view, bumped);
+        var view = FirstView(edit.StartOf(backup), nodes);
+        foreach (var member in view.Members) Restore(path, backup, edit, directoryOf(member.Node.Name), member, view);
         return view.Cluster;
     }
 
@@ -270,8 +275,10 @@ internal static class Backup
     }
 
     private static void Restore(
-        string path, string directory, MemberId member, View view, BackupInfo info, bool hurries = false)
+        string path, BackupInfo backup, RestoreEdit edit, string directory, MemberId member, View view,
+        bool hurries = false)
     {
+        var info = edit.StartOf(backup);
         DurableFiles.CreateDirectory(directory);
         var (id, store, journal) = (
             Identity.PersistenceIdOf(member), Path.Combine(directory, CheckpointFile.Name),
@@ -297,8 +304,7 @@ internal static class Backup
         using (var file = CheckpointFile.Open(store))
         {
             file.Begin(all: false);
-            file.Write(new StatePart { HistoryFrom = info.Totals.FirstChange });
-            file.Finish(Head(id, view.Cluster, info.Totals, new LogBase(
+            file.Finish(Head(id, view.Cluster, edit.Apply(path, backup, file), new LogBase(
                 info.At, facts.Length, facts.Length + 1, info.At, [], promised, view,
                 info.At, info.At, info.At, info.At)), hurries);
         }

@@ -7,7 +7,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="From">The donor directory.</param>
 /// <param name="Backup">Describes the rescued state.</param>
 /// <param name="Cluster">The id of the new cluster.</param>
-internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster);
+/// <param name="Edit">What was changed in that state.</param>
+internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster, RestoreEdit Edit);
 
 /// <summary>
 /// R11: creates a new cluster from the best remaining data directory after the majority is lost. The choice follows the
@@ -26,15 +27,15 @@ internal static class Rescue
     /// <param name="paths">Data directories that no node uses.</param>
     /// <param name="nodes">The nodes of the new cluster.</param>
     /// <param name="report">Receives report lines: each source's contents, the donor and possible losses.</param>
-    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
+    /// <param name="edit">Decides what changes in the rescued state; null for nothing.</param>
     /// <param name="known">The newest view of replicas on other machines. With it, an empty cluster is rescued
     /// too.</param>
     /// <param name="loaded">Is told how much is in memory, and may throw.</param>
     /// <exception cref="BadBackupException">A rescue is not possible.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
-        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report, long bump = 0,
-        View? known = null, Action<MemoryUse>? loaded = null)
+        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report,
+        Func<BackupInfo, RestoreEdit>? edit = null, View? known = null, Action<MemoryUse>? loaded = null)
     {
         if (RescueSource.IsDataDirectory(target))
             throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
@@ -44,7 +45,7 @@ internal static class Rescue
         try
         {
             foreach (var path in paths) directories.Add(RescueSource.Open(path));
-            return Run(target, directories, nodes, report, bump, known, loaded);
+            return Run(target, directories, nodes, report, edit, known, loaded);
         }
         finally
         {
@@ -56,8 +57,8 @@ internal static class Rescue
     }
 
     private static Rescued Run(
-        string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report, long bump,
-        View? known, Action<MemoryUse>? loaded)
+        string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report,
+        Func<BackupInfo, RestoreEdit>? edit, View? known, Action<MemoryUse>? loaded)
     {
         // Only one replica at a time is loaded and has a working copy, so each is read again when needed.
         var working = Path.Combine(target, Working);
@@ -88,8 +89,9 @@ internal static class Rescue
         var file = Path.Combine(working, "rescued.rkv");
         var core = directories[Array.IndexOf(found, best)].Read(copy, newest, loaded).Core!;
         Write(file, core, newest with { Cluster = best.Cluster });
-        var (info, cluster) = Backup.Restore(file, target, nodes, bump);
-        return new Rescued(best.Path, info, cluster);
+        var info = Backup.Verify(file);
+        var chosen = edit?.Invoke(info) ?? default;
+        return new Rescued(best.Path, info, Backup.Restore(file, info, target, nodes, chosen).Cluster, chosen);
     }
 
     private static void SeeThatTheyAreOfOneStore(RescuedReplica[] found)

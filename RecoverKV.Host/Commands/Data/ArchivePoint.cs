@@ -49,10 +49,11 @@ internal sealed class ArchivePoint
     }
 
     /// <summary>Rebuilds the state at the point. If it is to be restored under a name, this also returns how far the
-    /// archive's stores of that name and of its own have got.</summary>
+    /// archive's stores of that name and of its own have got, and the state has the latest users unless it
+    /// <paramref name="restoresUsers"/>.</summary>
     public Task<(Replay Replay, List<StoreFigures> Reached, ArchiveCoverage Coverage)> ReadAsync(
         ParseResult parsed, string url, StepProgress progress, ArchiveSelection? selection,
-        CancellationToken cancellation, string? restoredAs = null)
+        CancellationToken cancellation, string? restoredAs = null, bool restoresUsers = false)
     {
         var target = TargetOf(parsed);
         return Archive.UseAllAsync(parsed, url, selection?.Space, async (archives, coverage) =>
@@ -60,7 +61,10 @@ internal sealed class ArchivePoint
             var chosen = selection is null || Archive.NamesCluster(parsed)
                 ? await ArchiveSelection.OnlyAsync(archives, cancellation)
                 : await selection.ChooseAsync(archives, target.Time, cancellation);
-            var reader = new ArchiveReader(chosen, progress.Show, text => progress.Report($"warning: {text}"));
+            var reader = new ArchiveReader(chosen, progress.Show, text => progress.Report($"warning: {text}"))
+            {
+                KeepsLatestUsers = restoredAs is not null && !restoresUsers,
+            };
             var (replay, newest) = await reader.ReadAsync(target, cancellation);
             progress.Report(
                 $"reached {replay.Point}{(replay.Point.Uid == newest ? ", the latest point of the archive" : "")}; the "

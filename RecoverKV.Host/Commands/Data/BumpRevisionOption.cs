@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands;
 
@@ -12,32 +14,27 @@ internal sealed class BumpRevisionOption
     /// <summary>The option to add to the command.</summary>
     public Option<string?> Option { get; } = new("--bump-revision")
     {
-        Description = "Add N to the revision and the uid, and mark all earlier revisions as compacted. Choose more "
-            + "than the number of writes that may have been lost, such as 1000000000. For an archive, that is the "
-            + "default, and N counts from the highest revision and uid that it has for the key space.",
+        Description = "Add N to the highest known revision and uid. 0 keeps them, the key history and the leases, for "
+            + "a look at the data. Default: continue above all that clients can have seen.",
         HelpName = "N",
     };
 
-    /// <summary>The value; 0 if the option is absent.</summary>
     /// <exception cref="UsageException">It is not a number in the allowed range.</exception>
-    public long ValueOf(ParseResult parsed)
+    public RevisionBump ValueOf(ParseResult parsed)
     {
-        if (parsed.GetValue(Option) is not { } text) return 0;
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bump)
-            && bump is > 0 and <= Max
-                ? bump
-                : throw new UsageException($"--bump-revision: expected an integer from 1 to {Max}, got \"{text}\"");
+        if (parsed.GetValue(Option) is not { } text) return default;
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bump) && bump <= Max
+            ? new RevisionBump(bump)
+            : throw new UsageException($"--bump-revision: expected an integer from 0 to {Max}, got \"{text}\"");
     }
 
-    /// <summary>Says on standard error where the new cluster continues, with a warning if it was not bumped.</summary>
-    public static void Report(Terminal terminal, BackupInfo source, long bump)
+    /// <summary>Says on standard error where the new cluster continues, and the risk of a given number.</summary>
+    public static void Report(Terminal terminal, BackupInfo source, RestoreEdit edit, RevisionBump bump)
     {
-        var start = source.Bumped(bump);
-        var position = $"the new cluster continues from revision {start.Totals.Revision} and uid {start.At}";
-        terminal.Error.WriteLine(bump > 0
-            ? $"recoverkv: {position}; earlier revisions are compacted"
-            : $"recoverkv: warning: {position}. If the old cluster got further, revisions, fencing tokens and uids "
-                + "will repeat, and a resumed watch can miss changes. To prevent that, delete the new data "
-                + "directories and run the command again with --bump-revision 1000000000");
+        var start = edit.StartOf(source);
+        terminal.Error.WriteLine(
+            $"{Failures.Prefix}the new cluster continues from revision {start.Totals.Revision} and uid {start.At}"
+            + (edit.Bump > 0 ? "; earlier revisions are compacted" : ""));
+        if (bump.Warning is { } warning) Warnings.Print(terminal, [warning]);
     }
 }

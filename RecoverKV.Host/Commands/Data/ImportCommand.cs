@@ -7,6 +7,8 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Importing;
+using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Commands;
@@ -30,6 +32,7 @@ internal static class ImportCommand
         var source = new EtcdOptions(command, terminal);
         var nodes = BackupCommands.NodesOption();
         var bumpRevision = new BumpRevisionOption();
+        bumpRevision.Option.Description = "Add N to the revision and the uid, if clients may still write to etcd.";
         var settings = SettingsOption.Create();
         settings.Description = "A limit that the new nodes will have, such as recoverkv.limits.value. Can be repeated.";
         command.With(nodes, bumpRevision.Option, settings, JsonOutput.NewOption());
@@ -41,7 +44,7 @@ internal static class ImportCommand
             var options = OptionsOf(parsed.GetValue(settings) ?? []);
             using var etcd = source.Connect(parsed);
             using var progress = new StepProgress(terminal);
-            var run = new ImportRun(progress, etcd, options, target, names, bumpRevision.ValueOf(parsed));
+            var run = new ImportRun(progress, etcd, options, target, names, bumpRevision.ValueOf(parsed).Given ?? 0);
             if (intoSpace.Read(parsed, terminal.Input, folder, nodes) is { } space)
             {
                 var result = await RunAsync(end => IntoSpaceAsync(terminal, progress, run, space, end), cancellation);
@@ -67,7 +70,8 @@ internal static class ImportCommand
         Terminal terminal, StepProgress progress, ImportRun run, NewSpace space, CancellationToken cancellation)
     {
         await using var client = await space.ConnectAsync(cancellation);
-        var change = await space.PlanAsync(client, await client.ListSpacesAsync(cancellation), cancellation);
+        var pool = await PoolHistory.AskAsync(client, cancellation);
+        var change = await space.PlanAsync(client, pool.Listed, cancellation);
         using var scratch = new ScratchDirectory(null);
         var backup = scratch.File("backup.rkv");
         var copied = await run.CopyAsync(backup, cancellation);
@@ -76,9 +80,12 @@ internal static class ImportCommand
                 "warning: the users are copied without passwords, and authentication is disabled unless the space "
                 + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
         await using var file = File.OpenRead(backup);
-        var command = change.RestoreOf(EvictionGuard.FileBytesOf(backup));
+        // Clients of an earlier space of this name may have seen higher numbers than etcd's.
+        var further = new RevisionBump().EditOf(
+            copied.Source.Bumped(copied.Bump), [.. pool.FiguresOf(space.Name)], isMove: true);
+        var command = change.RestoreOf(EvictionGuard.FileBytesOf(backup)) with { KeepsLeases = further.KeepsLeases };
         var shown = await EvictionGuard.ConfirmAsync(terminal, client, command, cancellation);
-        var result = await client.UploadAsync(command, file, copied.Bump, cancellation);
+        var result = await client.UploadAsync(command, file, copied.Bump + further.Bump, cancellation);
         Warnings.Print(terminal, result.Warnings?.Except(shown));
         return result;
     }

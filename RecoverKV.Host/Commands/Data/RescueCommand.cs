@@ -39,7 +39,7 @@ internal static class RescueCommand
             if (paths.FirstOrDefault(p => IsWithin(made, p)) is { } within)
                 throw new UsageException(
                     $"OUT: {made} is inside the source directory {within}; choose a location outside it");
-            var rescued = Rescue.Run(made, paths, names, lines.WriteLine, bump);
+            var rescued = Rescue.Run(made, paths, names, lines.WriteLine, data => bump.EditOf(data, []));
             lines.WriteLine($"{made}: {BackupCommands.Describe(rescued.Backup)}");
             lines.WriteLine(
                 $"rescued from {rescued.From} as a new store, {rescued.Cluster:D}, of {string.Join(", ", names)}");
@@ -50,7 +50,7 @@ internal static class RescueCommand
                         $"{Failures.Prefix}warning: the key spaces in {spaces} were not copied; keep that directory");
             }
 
-            BumpRevisionOption.Report(terminal, rescued.Backup, bump);
+            BumpRevisionOption.Report(terminal, rescued.Backup, rescued.Edit, bump);
             JsonOutput.Print(terminal, parsed, null, json =>
             {
                 BackupCommands.WriteNewCluster(json, made, rescued.Backup, rescued.Cluster, names);

@@ -2,7 +2,6 @@ using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
@@ -48,7 +47,8 @@ internal sealed class RestoreCommand
     }
 
     private sealed record Plan(
-        ParseResult Parsed, string Source, string Target, string[] Nodes, long Bump, ArchiveCoverage? Coverage = null);
+        ParseResult Parsed, string Source, string Target, string[] Nodes, RevisionBump Bump,
+        ArchiveCoverage? Coverage = null);
 
     public static Command Create(Terminal terminal) => new RestoreCommand(terminal)._command;
 
@@ -60,7 +60,7 @@ internal sealed class RestoreCommand
     {
         var (source, directory) = (parsed.GetRequiredValue(_source), parsed.GetValue(_directory));
         var (nodes, bump) = (BackupCommands.NodesOf(parsed, _nodes), _revision.Read(parsed));
-        var plan = new Plan(parsed, source, Path.GetFullPath(directory ?? "data"), nodes, bump.Given);
+        var plan = new Plan(parsed, source, Path.GetFullPath(directory ?? "data"), nodes, bump);
         var space = _intoSpace.Read(parsed, source == "-" ? null : _terminal.Input, _directory, _nodes);
         if (new PoolBackup(source).Exists)
             throw new CommandFailedException(
@@ -74,9 +74,9 @@ internal sealed class RestoreCommand
         }
 
         if (space is not null)
-            return await new SpaceRestore(_terminal, parsed, source, _point, bump).RunAsync(space, cancellation);
+            return await new SpaceRestore(_terminal, parsed, source, _point, _revision).RunAsync(space, cancellation);
         if (IsArchive(source))
-            return await InterruptSource.RunAsync(Failed, ended => FromArchiveAsync(plan, bump, ended), cancellation);
+            return await InterruptSource.RunAsync(Failed, ended => FromArchiveAsync(plan, ended), cancellation);
         if (directory is null) throw new UsageException("restore: expected DIR after the backup file (see --help)");
         await BackupStreams.ReadAsync(_terminal, source, plan.Target, (path, _) => FromFile(plan, path), cancellation);
         return ExitCode.Done;
@@ -85,38 +85,40 @@ internal sealed class RestoreCommand
     private void FromFile(Plan plan, string path)
     {
         var (info, needs) = BackupNeeds.Verify(path);
-        var restored = Backup.Restore(path, info, plan.Target, plan.Nodes, plan.Bump, hurries: true);
-        Report(plan, needs, restored, null);
-        if (plan.Bump > 0) Warnings.Print(_terminal, [RevisionBump.Warning(plan.Bump)]);
+        var edit = plan.Bump.EditOf(info, [], isMove: info.IsFromEtcd);
+        var restored = Backup.Restore(path, info, plan.Target, plan.Nodes, edit, hurries: true);
+        Report(plan, needs, restored, edit, null);
         if (RecordedSpaces.AreIn(path, restored.Backup))
             _terminal.Error.WriteLine(
                 $"{Failures.Prefix}note: this covers only the default key space; `pool backup` and `pool restore` "
                 + "cover all");
     }
 
-    private async Task<int> FromArchiveAsync(Plan given, RevisionBump bump, CancellationToken cancellation)
+    private async Task<int> FromArchiveAsync(Plan given, CancellationToken cancellation)
     {
         BackupCommands.Run(() => Backup.CheckTargets(given.Target, given.Nodes));
         using var progress = new StepProgress(_terminal);
-        var (replay, reached, coverage) =
-            await _point.ReadAsync(given.Parsed, given.Source, progress, null, cancellation, SpaceName.Default);
-        var plan = given with { Bump = bump.Above(replay.Info, reached), Coverage = coverage };
+        var (replay, reached, coverage) = await _point.ReadAsync(
+            given.Parsed, given.Source, progress, null, cancellation, SpaceName.Default,
+            _revision.RestoresUsers(given.Parsed));
+        var (plan, edit) = (given with { Coverage = coverage }, given.Bump.EditOf(replay.Info, reached));
         progress.Show("writing the data directories", 0);
-        BackupCommands.Run(() => replay.UseBackup(plan.Target, withHistory: bump.Keeps, file =>
+        BackupCommands.Run(() => replay.UseBackup(plan.Target, withHistory: plan.Bump.Keeps, file =>
         {
-            var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump, hurries: true);
+            var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, edit, hurries: true);
             progress.Clear();
-            Report(plan, BackupNeeds.Of(file, restored.Backup), restored, replay.Point);
+            Report(plan, BackupNeeds.Of(file, restored.Backup), restored, edit, replay.Point);
         }, cancellation));
         return ExitCode.Done;
     }
 
-    private void Report(Plan plan, BackupNeeds needs, (BackupInfo Backup, Guid Cluster) restored, Point? point)
+    private void Report(
+        Plan plan, BackupNeeds needs, (BackupInfo Backup, Guid Cluster) restored, RestoreEdit edit, Point? point)
     {
         _terminal.Error.WriteLine(
             $"{Failures.Prefix}note: the data takes {MiB(needs.Memory)} of quota.memory. Each node needs more than "
             + $"{MiB(needs.MemoryLimit)} of memory, and about {MiB(needs.Disk)} of disk space");
-        BumpRevisionOption.Report(_terminal, restored.Backup, plan.Bump);
+        BumpRevisionOption.Report(_terminal, restored.Backup, edit, plan.Bump);
         JsonOutput.Print(
             _terminal, plan.Parsed,
             $"{plan.Target}: {BackupCommands.Describe(restored.Backup)}{_terminal.Out.NewLine}"

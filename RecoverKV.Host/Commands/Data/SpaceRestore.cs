@@ -9,8 +9,10 @@ namespace RecoverKV.Host.Commands.Data;
 
 /// <summary>Restores a backup file or an archive as a key space of a running pool.</summary>
 internal sealed class SpaceRestore(
-    Terminal terminal, ParseResult parsed, string source, ArchivePoint point, RevisionBump bump)
+    Terminal terminal, ParseResult parsed, string source, ArchivePoint point, RevisionOptions options)
 {
+    private readonly RevisionBump _bump = options.Read(parsed);
+
     /// <summary>The key space to read from an archive; null leaves that to the options.</summary>
     public string? From { get; init; }
 
@@ -34,12 +36,13 @@ internal sealed class SpaceRestore(
         var input = RestoreCommand.IsArchive(source)
             ? await FromArchiveAsync(pool, space.Name, temporary, cancellation)
             : await FromFileAsync(temporary, cancellation);
-        change = await PoolChange.PlanAsync(client, change.RestoreOf(input.FileBytes), cancellation);
+        var command = change.RestoreOf(input.FileBytes) with { RestoresUsers = options.RestoresUsers(parsed) };
+        change = await PoolChange.PlanAsync(client, command, cancellation);
 
-        var (id, added) = (input.Info.Cluster, BumpOf(input, change.Plan.Removed, pool.FiguresOf(space.Name)));
+        var id = input.Info.Cluster;
         var isForeign = space.Replaces && !pool.IsInLineage(space.Name, id);
         List<string> warnings = [.. change.Warnings];
-        if (added == 0) warnings.Add(RevisionBump.Warning(added));
+        if (_bump.Warning is { } warning) warnings.Add(warning);
         if (isForeign) warnings.Add($"the source is another store, and not a known predecessor of {space.Name}");
         change = change with { Warnings = warnings };
         var summary = change.Summary with { Source = new(pool.NameOf(id), id, input.Info.Totals.Keys, input.Origin) };
@@ -49,7 +52,11 @@ internal sealed class SpaceRestore(
         if (!IsConfirmed) await EvictionGuard.AskAsync(terminal, change.Plan, cancellation);
 
         await using var file = File.OpenRead(input.File);
-        var result = await client.UploadAsync(change.RestoreOf(input.FileBytes), file, added, cancellation);
+        var edit = _bump.EditOf(
+            input.Info, [change.Plan.Removed?.Figures, .. pool.FiguresOf(space.Name), .. input.Archived ?? []],
+            isMove: input.Info.IsFromEtcd && !space.Replaces);
+        command = change.RestoreOf(input.FileBytes) with { KeepsLeases = edit.KeepsLeases };
+        var result = await client.UploadAsync(command, file, edit.Bump, cancellation);
         result = await change.AddCopiesAsync(result, client, cancellation);
         SpaceText.Print(terminal, parsed, change.Report(terminal, result));
         return ExitCode.Done;
@@ -68,21 +75,10 @@ internal sealed class SpaceRestore(
     {
         using var progress = new StepProgress(terminal);
         var (replay, reached, _) = await point.ReadAsync(
-            parsed, source, progress, From is null ? null : pool.SelectionOf(From), cancellation, name);
+            parsed, source, progress, From is null ? null : pool.SelectionOf(From), cancellation, name,
+            options.RestoresUsers(parsed));
         if (!ChangeSummary.IsDryRun(parsed))
-            BackupCommands.Run(() => replay.Save(temporary, withHistory: bump.Keeps, cancellation));
+            BackupCommands.Run(() => replay.Save(temporary, withHistory: _bump.Keeps, cancellation));
         return new Input(temporary, replay.State.FileBytes, replay.Info, $"at {replay.Point}, from {source}", reached);
-    }
-
-    private long BumpOf(Input input, StoreInfo? replaced, IEnumerable<StoreFigures?> recorded)
-    {
-        if (replaced is null && input.Archived is null) return bump.Given;
-        // A space of another cluster than the backup's may have been bumped itself, so no margin is safe.
-        if (replaced is { Figures: null } && replaced.Id != input.Info.Cluster && bump == default)
-            throw new UsageException(
-                $"no replica of {replaced.Name} tells its revision, and the data to restore is of another cluster, at "
-                + $"revision {input.Info.Totals.Revision}; use --bump-revision to continue above all that clients have "
-                + "seen");
-        return bump.Above(input.Info, [replaced?.Figures, .. recorded, .. input.Archived ?? []]);
     }
 }

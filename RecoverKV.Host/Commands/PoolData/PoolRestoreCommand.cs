@@ -3,7 +3,6 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Data;
-using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Backups;
 
 namespace RecoverKV.Host.Commands.PoolData;
@@ -56,9 +55,7 @@ internal sealed class PoolRestoreCommand
             using var pool = new NewPool(directory, members, SparesOf(parsed, members));
             var (restored, failures) = await RestoreAsync(parsed, pool, cancellation);
             foreach (var space in restored) Print(parsed, directory, space);
-            if (restored[0].Source is { Bump: 0 } kept) BumpRevisionOption.Report(_terminal, kept.Info, 0);
-            else if (restored[0].Source is { Point: null } file)
-                Warnings.Print(_terminal, [RevisionBump.Warning(file.Bump)]);
+            if (_revision.Read(parsed).Warning is { } warning) Warnings.Print(_terminal, [warning]);
             if (!BackupText.ReportFailures(_terminal, parsed, failures, "the pool is restored, but without"))
                 return ExitCode.Done;
             _terminal.Error.WriteLine($"{Failures.Prefix}once it runs, add each from a source and point that has it:");
@@ -77,7 +74,7 @@ internal sealed class PoolRestoreCommand
     {
         var (source, bump, chosen) = (parsed.GetRequiredValue(_source), _revision.Read(parsed), ChosenOf(parsed));
         using var progress = new StepProgress(_terminal);
-        if (new PoolBackup(source, bump.Given) is { Exists: true } backup)
+        if (new PoolBackup(source, bump) is { Exists: true } backup)
         {
             _point.RefuseAll(parsed, $"an archive, but {source} is a pool backup", _chosen);
             pool.Begin();
@@ -91,7 +88,10 @@ internal sealed class PoolRestoreCommand
         pool.Begin();
         return await _point.Archive.UseAsync(parsed, source, async (root, coverage) =>
         {
-            using var archive = new PoolArchive(root, coverage, target, bump, chosen, progress);
+            using var archive = new PoolArchive(root, coverage, target, bump, chosen, progress)
+            {
+                RestoresUsers = _revision.RestoresUsers(parsed),
+            };
             return await PoolRestore.RunAsync(archive, pool, progress, cancellation);
         }, cancellation);
     }
@@ -118,12 +118,12 @@ internal sealed class PoolRestoreCommand
 
     private void Print(ParseResult parsed, string directory, RestoredSpace space)
     {
-        var (_, info, bump, point) = space.Source;
+        var (_, info, _, point) = space.Source;
         var revision = info.Totals.Revision;
         JsonOutput.Print(
             _terminal, parsed,
             $"{space.Name}: {info.Totals.Keys} keys at {point?.ToString() ?? $"revision {revision}"}; continues from "
-            + $"revision {revision + bump} on {string.Join(", ", space.Nodes)}",
+            + $"revision {space.Source.Start.Totals.Revision} on {string.Join(", ", space.Nodes)}",
             json =>
             {
                 json.WriteString("space", space.Name);

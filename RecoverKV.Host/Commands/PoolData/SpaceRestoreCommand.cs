@@ -16,7 +16,7 @@ internal sealed class SpaceRestoreCommand
         "A backup file or snapshot of etcd, - for standard input, a directory from `pool backup`, or an archive.");
 
     private readonly Option<bool> _replace = Arguments.Flag(
-        "--replace", "Replace the data and the users of an existing space. It keeps the settings that are not given.");
+        "--replace", "Replace the data of an existing space. It keeps its users, and the settings that are not given.");
 
     private readonly Option<bool> _force = Arguments.Flag(
         "--force", "Replace a space although most of its nodes do not respond. Switch them off first.");
@@ -62,12 +62,12 @@ internal sealed class SpaceRestoreCommand
         if (name == SpaceName.Default)
             throw new UsageException("the default space is restored offline, with `restore` or `pool restore`");
         if (parsed.GetValue(_erase) && !replaces) throw new UsageException("--erase requires --replace");
-        var (source, bump) = (SourceOf(parsed, from), _revision.Read(parsed));
+        var source = SourceOf(parsed, from);
         var (contact, connection) = _pool.Read(parsed);
         var (settings, administrator) =
             (_settings.Read(parsed), _administrator.Read(parsed, source == "-" ? null : _terminal.Input));
 
-        var restore = new SpaceRestore(_terminal, parsed, source, _point, bump)
+        var restore = new SpaceRestore(_terminal, parsed, source, _point, _revision)
         {
             From = from,
             IsConfirmed = parsed.GetValue(_yes),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.Data;
 
 namespace RecoverKV.Host.Commands.Spaces;
 
@@ -12,8 +13,6 @@ internal static class RescueCommands
         var (name, rename, bump) = (SpaceCommands.Name(), As(), new BumpRevisionOption());
         var cluster = PoolChange.ClusterOption();
         var confirm = Arguments.Text("--confirm", "NAME", "The name again. Required.");
-        bump.Option.Description =
-            "Add N to the revision and the uid. Default: 1000000000, or nothing if no write can be missing.";
         var command = context.NewPoolCommand("rescue", "Revive a key space from its last replica", parsed =>
         {
             var space = parsed.GetRequiredValue(name);
@@ -21,7 +20,7 @@ internal static class RescueCommands
                 throw new UsageException(
                     $"this goes on without the replicas of {space} on nodes that are down; to go ahead, repeat its "
                     + "name after --confirm");
-            var request = new PoolCommand.Rescue(space) { Bump = bump.ValueOf(parsed) };
+            var request = new PoolCommand.Rescue(space) { Bump = bump.ValueOf(parsed).Given };
             return Sending(context.Terminal, parsed, request, parsed.GetValue(rename), parsed.GetValue(cluster));
         });
         return command.With(name, confirm, cluster, rename, bump.Option, ChangeSummary.NewOption());
@@ -34,15 +33,14 @@ internal static class RescueCommands
         var force = Arguments.Flag(
             "--force",
             "Go on although most nodes of either store do not respond. Switch them off first. Writes may be missing.");
-        bump.Option.Description =
-            "Add N to the revision and the uid. By default they continue above a space that is displaced.";
+        var users = RevisionOptions.UsersOption();
         var command = context.NewPoolCommand("undo", "Bring back a deleted or replaced key space", parsed =>
         {
             var request = new PoolCommand.Undo(parsed.GetRequiredValue(name), parsed.GetValue(force));
-            request = request with { Bump = bump.ValueOf(parsed) };
+            request = request with { Bump = bump.ValueOf(parsed).Given, RestoresUsers = parsed.GetValue(users) };
             return Sending(context.Terminal, parsed, request, parsed.GetValue(rename), parsed.GetValue(cluster));
         });
-        return command.With(name, cluster, rename, force, bump.Option, ChangeSummary.NewOption());
+        return command.With(name, cluster, rename, force, bump.Option, users, ChangeSummary.NewOption());
     }
 
     public static Command Adopt(CommandContext context)

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.State;
 using RecoverKV.Server.Archive.Format;
 
 namespace RecoverKV.Server.Archive.Restoring;
@@ -16,13 +17,45 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
     public const int SegmentsAhead = 8;
 
     private ObjectName? _reading;
+    private long? _beforeHole;
 
     /// <summary>Whether the command has the option <c>--uid</c>, which errors may then suggest.</summary>
     public bool SuggestsUid { get; init; } = true;
 
+    /// <summary>Whether an earlier point gets the users and roles of the latest one, if that has authentication
+    /// enabled. Nobody who was locked out in between then gets in again.</summary>
+    public bool KeepsLatestUsers { get; init; }
+
     /// <summary>Returns the state, and the last uid that the archive has.</summary>
     /// <exception cref="ArchiveException">The point cannot be restored.</exception>
     public async Task<(Replay Replay, long NewestUid)> ReadAsync(Target target, CancellationToken cancellation)
+    {
+        // First, so that only one state is in memory at a time.
+        var (users, problem) =
+            KeepsLatestUsers && target != new Target() ? await LatestUsersAsync(cancellation) : default;
+        var read = await ReadPointAsync(target, cancellation);
+        if (problem is not null) warn($"the latest changes of the users are missing, so check them: {problem}");
+        if (users is { IsEnabled: true } && users.Revision > read.Replay.State.Access.Revision)
+            read.Replay.State.TakeLater(users);
+        return read;
+    }
+
+    // Damage near the end is a reason to restore an earlier point. The last good point then tells the most.
+    private async Task<(AccessState? Users, string? Problem)> LatestUsersAsync(CancellationToken cancellation)
+    {
+        var reader = new ArchiveReader(archive, progress, _ => { }) { SuggestsUid = false };
+        try
+        {
+            return ((await reader.ReadPointAsync(new Target(), cancellation)).Replay.State.Access, null);
+        }
+        catch (ArchiveException e)
+        {
+            var last = reader._beforeHole is { } uid ? await reader.ReadPointAsync(new(uid), cancellation) : default;
+            return (last.Replay?.State.Access, e.Message);
+        }
+    }
+
+    private async Task<(Replay Replay, long NewestUid)> ReadPointAsync(Target target, CancellationToken cancellation)
     {
         var inventory = await Inventory.ReadAsync(archive, cancellation);
         if (inventory.Snapshots.Count == 0)
@@ -70,9 +103,13 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
     private static ArchiveException TooEarly(Inventory inventory) =>
         new($"the archive starts after that point, at {inventory.Snapshots[0].End}");
 
-    private ArchiveException InHole(Inventory inventory, Point end, string? problem = null) => new(
-        $"{problem ?? inventory.DescribeGap(end)}. The last point before it is {end}"
-        + (SuggestsUid ? $"; use --uid {end.Uid} for that" : ""));
+    private ArchiveException InHole(Inventory inventory, Point end, string? problem = null)
+    {
+        _beforeHole = end.Uid;
+        return new(
+            $"{problem ?? inventory.DescribeGap(end)}. The last point before it is {end}"
+            + (SuggestsUid ? $"; use --uid {end.Uid} for that" : ""));
+    }
 
     // The last mark at or before the time. The search starts at the object that is nearest in time, so that objects
     // from a node with a wrong clock do not mislead it.

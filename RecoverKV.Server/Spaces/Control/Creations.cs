@@ -60,7 +60,7 @@ internal sealed class Creations(TimeProvider time)
             ? space.Delete()
             : space.Delete() with { Kept = new(space, StoreState.Orphaned, survey.Now, null) };
 
-        bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
+        bool IsDue(SpaceRecord space) => space.IsBeingFounded
             ? space.Name == wantedName || time.GetElapsedTime(_idle[space.Id]) >= Founding
             : time.GetElapsedTime(_idle[space.Id]) >= (space.Replaces == Guid.Empty ? Restoring : Founding);
     }

@@ -1,6 +1,7 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -10,6 +11,8 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <summary>Handles <c>space create</c> and the steps of <c>space restore</c>, each of which can be repeated.</summary>
 internal sealed class SpaceCreation(IPoolNode host, PoolController controller) : CommandHandler(host, controller)
 {
+    private static readonly TimeSpan UploadTime = NodeCalls.RecordTime + TimeSpan.FromSeconds(30);
+
     public Task<PoolResult> RunAsync(PoolCommand.OnSpace command, Principal principal) => command switch
     {
         PoolCommand.Abandon => ApplyAsync(command, Plan),
@@ -23,8 +26,13 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     };
 
     public static CommandPlan Plan(PoolSurvey survey, PoolCommand.OnSpace command) =>
+        Plan(survey, command, mayBeArchived: false);
+
+    private static CommandPlan Plan(PoolSurvey survey, PoolCommand.OnSpace command, bool mayBeArchived) =>
         CommandPlan.Of(survey, command, plan => command switch
         {
+            PoolCommand.Create create when mayBeArchived || MayBeUsed(survey, create.Space) =>
+                [Create(survey, create, SpacePhase.Restoring, create.Setup.Options, plan) with { StartsEmpty = true }],
             PoolCommand.Create create => [Create(survey, create, SpacePhase.Founding, create.Setup.Options, plan)],
             PoolCommand.BeginRestore { Replaces: true } replace => [Replace(survey, replace, plan)],
             PoolCommand.BeginRestore begin => [Create(survey, begin, SpacePhase.Restoring, begin.Setup.Options, plan)],
@@ -32,6 +40,12 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
                 && space.Id == abandon.SpaceId && space.Phase != SpacePhase.Open ? [space.Delete()] : [],
             _ => throw CommandChecks.Invalid("this step has no plan of its own"),
         });
+
+    // A restored pool does not know the names of its lost time. Its own uid shows that it was restored.
+    private static bool MayBeUsed(PoolSurvey survey, string name) =>
+        survey.Nodes.Values.Any(node => node.Report?.Default?.Uid >= RevisionBump.Margin)
+        || survey.Catalogue.ById.Values.Any(
+            other => other.Name == name && (other.Cluster != Guid.Empty || other.Kept is not null));
 
     private static SpaceRecord Create(
         PoolSurvey survey, PoolCommand.NewSpace command, SpacePhase phase, SpaceOptions? options, CommandPlan plan)
@@ -53,6 +67,10 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
         var (best, count) = (survey.BestReportOf(old), options?.Replicas ?? old.Target.Length);
         var space = survey.NewRecord(command, SpacePhase.Restoring).WithSettingsOf(old);
         space = survey.WithOptions(space, options) with { Replaces = old.Id, ReplacedFigures = best.Figures };
+        if (!command.RestoresUsers) space = space.WithUsersOf(old, survey);
+        string[] notes = best.Figures is null && !command.RestoresUsers
+            ? [$"no replica of {old.Name} runs; unless one can be read, the space gets the users of the backup"]
+            : [];
         placement.Release(old);
         plan.Disk.Retire(store, command.Erases);
         plan.Removed = (store, command.Erases ? null : survey.KeptUntil);
@@ -62,8 +80,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
             [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && (!grows || placement.Fits(space, node)))];
         return !grows && kept.Length <= count && count <= old.Target.Length
             && placement.Repair(space, kept, old.Target, count, best.UsedBytes) is [_, ..] nodes
-                ? space with { Nodes = nodes, Warnings = Placement.Shortage(nodes, count) }
-                : space with { Nodes = placement.Resize(space with { Nodes = kept }, count) };
+                ? space with { Nodes = nodes, Warnings = [.. Placement.Shortage(nodes, count) ?? [], .. notes] }
+                : space with { Nodes = placement.Resize(space with { Nodes = kept }, count), Warnings = notes };
     }
 
     private Task<PoolResult> StepAsync(
@@ -75,22 +93,29 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
                 throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
             if (setup is { Administrator: not null, PasswordHash: null } && !Host.Settings.Tls.On)
                 throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
-            if (Host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space)?.Phase == SpacePhase.Founding)
+            if (Host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space)?.IsBeingFounded == true)
                 await Controller.EditAsync(survey => Controller.Creations.DeleteAbandoned(survey, command.Space));
             return await step();
         });
 
     private async Task<PoolResult> CreateAsync(PoolCommand.Create command, Principal principal)
     {
-        await ReserveAsync(command);
-        return await OpenAsync(PrepareOf(command.SpaceId, command.Setup, principal), (_, _) => []);
+        var archived = await ListArchiveAsync(CommandChecks.ValidName(command.Space));
+        await ReserveAsync(command, mayBeArchived: archived is not { Count: 0 });
+        var (space, prepare) = (NewSpace(command.SpaceId), PrepareOf(command.SpaceId, command.Setup, principal));
+        if (!space.StartsEmpty) return await OpenAsync(prepare, (_, _) => []);
+
+        // Nodes can form an empty cluster only at revision 1.
+        (await CallAsync(space.Nodes[0], new NodeCall.UploadEmpty(space.Id), UploadTime)).OrThrow();
+        var bump = new RevisionBump().Above(new(0, 1), [ReachedBy(space, archived)], Host.Time.GetUtcNow());
+        return await OpenAsync(prepare with { Bump = bump }, (_, _) => []);
     }
 
-    private async Task<PoolResult> ReserveAsync(PoolCommand.NewSpace command)
+    private async Task<PoolResult> ReserveAsync(PoolCommand.NewSpace command, bool mayBeArchived = false)
     {
         await CheckUpgradedAsync();
         await Controller.EditAsync(
-            survey => Plan(survey, command) is ([SpaceRecord space], _, { Warnings: var risks })
+            survey => Plan(survey, command, mayBeArchived) is ([SpaceRecord space], _, { Warnings: var risks })
                 ? [risks is [] ? space : space with { Warnings = [.. space.Warnings ?? [], .. risks] }]
                 : [],
             only: command is PoolCommand.Create ? command.SpaceId : null);
@@ -100,15 +125,21 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     private async Task<PoolResult> UploadAsync(PoolCommand.Upload command)
     {
         var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data);
-        var timeout = NodeCalls.RecordTime + TimeSpan.FromSeconds(30);
-        (await CallAsync(NewSpace(command.SpaceId).Nodes[0], upload, timeout)).OrThrow();
+        (await CallAsync(NewSpace(command.SpaceId).Nodes[0], upload, UploadTime)).OrThrow();
         return new PoolResult();
     }
 
     private async Task<PoolResult> FinishAsync(PoolCommand.BeginRestore begun, Principal principal)
     {
-        var memory = MemoryFor(await SurveyAsync(), NewSpace(begun.SpaceId));
-        var prepare = PrepareOf(begun.SpaceId, begun.Setup, principal) with { Bump = begun.Bump, Memory = memory };
+        var archived = begun.Bump is null ? await ListArchiveAsync(begun.Space) : null;
+        var prepare = PrepareOf(begun.SpaceId, begun.Setup, principal) with
+        {
+            Memory = MemoryFor(await SurveyAsync(), NewSpace(begun.SpaceId)),
+            Bump = begun.Bump ?? RevisionBump.Margin,
+            Reached = begun.Bump is null ? ReachedBy(NewSpace(begun.SpaceId), archived) : null,
+            EndsLeases = !begun.KeepsLeases,
+            RestoresUsers = begun.RestoresUsers,
+        };
         return await OpenAsync(prepare, (survey, space) =>
             space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, begun.Erases)]);
     }
@@ -116,6 +147,15 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     private NodeCall.Prepare PrepareOf(Guid space, PoolCommand.Choices setup, Principal principal) => new(
         space, 0, setup.Administrator, setup.PasswordHash, Host.Root.IsAuthEnabled,
         principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
+
+    /// <summary>The highest uid and revision that the pool or the archive knows under a new space's name.</summary>
+    public StoreFigures ReachedBy(SpaceRecord space, Dictionary<Guid, StoreFigures>? archived)
+    {
+        var recorded = Host.Catalogue.Current.ById.Values.Where(other => other.Name == space.Name)
+            .Select(other => other.Figures).Append(space.ReplacedFigures).OfType<StoreFigures>();
+        List<StoreFigures> all = [new(0, 0), .. recorded, .. (archived ?? []).Values];
+        return new StoreFigures(all.Max(one => one.Uid), all.Max(one => one.Revision));
+    }
 
     public SpaceRecord NewSpace(Guid id) =>
         Host.Catalogue.Current.ById.GetValueOrDefault(id) is { Phase: not SpacePhase.Deleted } space
@@ -169,6 +209,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
                 Figures = first.Figures,
                 ReplacedFigures = null,
                 ExpectedBytes = null,
+                InheritsNoUsers = false,
+                StartsEmpty = false,
                 Warnings = warnings,
             };
         }
@@ -185,7 +227,11 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     private static string? Repetition(string name, ReplicaReport first, Dictionary<Guid, StoreFigures>? archived)
     {
         if (archived is null)
-            return $"the archive cannot be listed; if it has an earlier key space {name}, revisions may repeat";
+        {
+            return first.Revision >= RevisionBump.Margin ? null
+                : $"the archive cannot be listed; if it has an earlier key space {name}, revisions may repeat";
+        }
+
         var others = archived.Where(store => store.Key != first.Cluster).Select(store => store.Value).ToList();
         return (first.Figures ?? new StoreFigures(0, 0)).Behind(others) == 0 ? null
             : $"revisions or fencing tokens repeat: the cluster {first.Cluster} starts at revision {first.Revision} "

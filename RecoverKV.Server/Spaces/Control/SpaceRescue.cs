@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
@@ -113,7 +114,9 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         var (old, newest) = (orphan!.Space, found.MaxBy(replica => replica.Remains.Epoch).Remains);
         var intact = found.Count(replica => replica.Remains.IsIntact);
         var loss = Revival.LossOf(command, survey, old, intact, newest.Members);
-        var bump = Revival.BumpOf(survey.Catalogue, space, best.Figures, command.Bump, loss is not null);
+        var reached = _creation.ReachedBy(space, await ListArchiveAsync(space.Name));
+        var isWhole = loss is null && !Revival.HasSuccessors(survey.Catalogue, space, old);
+        var bump = new RevisionBump(command.Bump).Above(best.Figures, [reached], Host.Time.GetUtcNow(), isWhole);
         var note = loss is null ? null
             : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher";
         // An earlier controller has begun with the replicas that it has found.
@@ -125,6 +128,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null)
         {
             Source = new(old, newest.View),
+            EndsLeases = true,
             WorkingBytes = 2 * best.Figures.MaxFileBytes,
         };
         return await _creation.OpenAsync(

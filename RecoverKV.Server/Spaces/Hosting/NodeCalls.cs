@@ -79,7 +79,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 host.Announced?.Invoke(node);
                 break;
             case NodeCall.Inspect inspect:
-                return await InspectAsync(inspect);
+                return new NodeResponse { Remains = await InspectAsync(inspect, makesRoom: true) };
+            case NodeCall.ReadUsers read:
+                return await ReadUsersAsync(read.Space);
             case NodeCall.CompleteArchive complete:
                 return new NodeResponse(host.Find(complete.Space) is { } closing
                     ? await closing.CompleteArchiveAsync(ArchiveTime)
@@ -98,11 +100,14 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 await replica.Node.Gateway.SendAsync(new(0, MembershipAction.MoveSequencer) { Node = to }, stop);
                 break;
             case NodeCall.Upload(var id, var offset, var data):
-                await AwaitRecordAsync(id);
-                if (host.Catalogue.Current.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Restoring } restored)
-                    throw new SpaceException(SpaceError.NotFound, $"{host.Self} is not restoring this space");
+                var restored = await AwaitRestoredAsync(id);
                 await OwnThread.Run(
                     () => SpaceFiles.Receive(host.Catalogue.DirectoryOf(restored), restored, offset, data));
+                break;
+            case NodeCall.UploadEmpty(var id):
+                var directory = host.Catalogue.DirectoryOf(await AwaitRestoredAsync(id));
+                if (!_foundings.ContainsKey(id))
+                    await OwnThread.Run(() => SpaceFiles.ReceiveEmpty(directory, host.Settings));
                 break;
             case NodeCall.Backup backup:
                 return new NodeResponse { Data = await _backups.ServeAsync(backup.Space, backup.Data) };
@@ -122,6 +127,30 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             await Task.Delay(20, stop);
     }
 
+    private async Task<SpaceRecord> AwaitRestoredAsync(Guid id)
+    {
+        await AwaitRecordAsync(id);
+        return host.Catalogue.Current.ById.GetValueOrDefault(id) is { Phase: SpacePhase.Restoring } space
+            ? space
+            : throw new SpaceException(SpaceError.NotFound, $"{host.Self} is not restoring this space");
+    }
+
+    // No plan has counted the working copy of a stopped replica, so no kept data gives way to it.
+    private async Task<NodeResponse> ReadUsersAsync(SpaceRecord space)
+    {
+        try
+        {
+            var users = host.Catalogue.Current.IsCurrent(space) && host.Find(space.Id) is { IsMember: true } replica
+                ? replica.Node.Access.State
+                : (await InspectAsync(new(space, null), makesRoom: false))?.Users;
+            return new NodeResponse { Users = users?.Records.Values.ToArray() };
+        }
+        catch (Exception e) when (!stop.IsCancellationRequested)
+        {
+            return new NodeResponse($"{host.Self}: {e.Message.TrimEnd('.')}") { HasReplica = true };
+        }
+    }
+
     private async Task<ReplicaReport?> PrepareAsync(NodeCall.Prepare call)
     {
         try
@@ -135,7 +164,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         }
     }
 
-    private async Task<NodeResponse> InspectAsync(NodeCall.Inspect call)
+    private async Task<Remains?> InspectAsync(NodeCall.Inspect call, bool makesRoom)
     {
         var start = host.Time.GetTimestamp();
         for (; host.Runs(call.Space.Id) || host.Catalogue.Current.IsCurrent(call.Space); await Task.Delay(20, stop))
@@ -148,7 +177,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var patience = Formation.Patience(await SpaceFiles.MeasureAsync(data, stop));
         var reading = OwnThread.Run(() =>
         {
-            host.Disk.MakeRoom(SpaceFiles.SizeOfDirectory(data));
+            if (makesRoom) host.Disk.MakeRoom(SpaceFiles.SizeOfDirectory(data));
             using var claim = host.Memory.Open();
             lock (_inspecting) return SpaceFiles.Inspect(data, call.View, claim.Loaded);
         });
@@ -156,7 +185,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var queued = TimeSpan.FromTicks(Interlocked.Add(ref _inspectionTicks, patience.Ticks));
         try
         {
-            return new NodeResponse { Remains = await reading.WaitAsync(queued, stop) };
+            return await reading.WaitAsync(queued, stop);
         }
         finally
         {

@@ -16,8 +16,6 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// directory beside it.</summary>
 internal static class SpaceFiles
 {
-    private const string BackupName = "backup.rkv";
-
     /// <summary>Whether anything of a replica is on the disk.</summary>
     public static bool Exist(string data) => Directory.Exists(data) || Directory.Exists(ScratchOf(data));
 
@@ -58,33 +56,44 @@ internal static class SpaceFiles
             throw new SpaceException(
                 SpaceError.NoCapacity, "the backup is too large for the quota of the space; give a larger --quota");
         DurableFiles.CreateDirectory(ScratchOf(data));
-        var path = Path.Combine(ScratchOf(data), BackupName);
+        var path = BackupOf(data);
         using var file = File.Exists(path) ? File.OpenWrite(path) : PrivateFile.Create(path);
         file.Position = offset;
         file.Write(part);
     }
 
-    /// <summary>Makes the received backup the data of a new cluster, with this node as its only member.</summary>
-    public static void Restore(string data, NodeSettings settings, NodeCall.Prepare call)
+    /// <summary>Writes a backup without keys for <see cref="Restore"/>.</summary>
+    public static void ReceiveEmpty(string data, NodeSettings settings)
     {
         if (Directory.Exists(data)) return;
-        var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
-        try
-        {
-            if (EtcdDatabase.IsIn(path)) ExtractBackup(path);
-            var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
-            if (info.FrameSize > settings.FrameSize)
-                throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
-            if (call.Memory is { } memory) CheckSize(path, memory);
-            Backup.Restore(path, info, scratch, [$"{settings.Self}"], call.Bump);
-        }
-        catch (BadBackupException e)
-        {
-            throw new SpaceException(SpaceError.Invalid, e.Message.Replace(path, "the file", StringComparison.Ordinal));
-        }
+        Delete(data);
+        DurableFiles.CreateDirectory(ScratchOf(data));
+        var state = KeyValueState.Offline();
+        Backup.Write(BackupOf(data), state, new(Guid.Empty, state.Applied, state.Totals, settings.FrameSize));
+    }
 
+    /// <summary>Checks the received backup.</summary>
+    /// <exception cref="BadBackupException">It is damaged, or does not suit this node.</exception>
+    public static BackupInfo Verify(string data, NodeSettings settings, long? memory)
+    {
+        var path = BackupOf(data);
+        if (EtcdDatabase.IsIn(path)) ExtractBackup(path);
+        var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
+        if (info.FrameSize > settings.FrameSize)
+            throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
+        if (memory is not null) CheckSize(path, memory.Value);
+        return info;
+    }
+
+    /// <summary>Makes the verified backup the data of a new cluster, with this node as its only member.</summary>
+    public static void Restore(string data, NodeSettings settings, BackupInfo info, RestoreEdit edit)
+    {
+        Backup.Restore(BackupOf(data), info, ScratchOf(data), [$"{settings.Self}"], edit);
         PutInPlace(data, settings);
     }
+
+    /// <summary>Where the backup for a replica is received.</summary>
+    public static string BackupOf(string data) => Path.Combine(ScratchOf(data), "backup.rkv");
 
     private static void ExtractBackup(string path)
     {
@@ -125,18 +134,18 @@ internal static class SpaceFiles
                 core.Space.Usage.Memory, core.State.Revision, core.State.Count)
             {
                 FileBytes = core.State.FileBytes,
+                Users = core.State.Access,
             };
         }
     }
 
     /// <summary>Like <see cref="Restore"/>, with the data of a stopped replica, which is not changed.</summary>
     public static void RescueFrom(
-        string source, byte[]? view, string data, NodeSettings settings, long bump, Action<MemoryUse> loaded)
+        string source, byte[]? view, string data, NodeSettings settings, RestoreEdit edit, Action<MemoryUse> loaded)
     {
-        if (Directory.Exists(data)) return;
         Delete(data);
         Rescue.Run(
-            ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, bump, Decode(view), loaded);
+            ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, _ => edit, Decode(view), loaded);
         PutInPlace(data, settings);
     }
 

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -23,8 +24,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         var data = host.Catalogue.DirectoryOf(Space);
         var source = call.Source is null ? data : host.Catalogue.DirectoryOf(call.Source.Space);
         var bytes = Space.Phase == SpacePhase.Restoring ? await SpaceFiles.MeasureAsync(source, stop) : 0;
-        if (Space.Phase == SpacePhase.Restoring)
-            await OwnThread.Run(() => Restore(source, data)).WaitAsync(Formation.Patience(bytes), stop);
+        if (Space.Phase == SpacePhase.Restoring) await RestoreAsync(source, data, Formation.Patience(bytes), stop);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(Formation.Patience(bytes));
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
@@ -38,12 +38,38 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         return await replica.ReportAsync();
     }
 
-    private void Restore(string source, string data)
+    private async Task RestoreAsync(string source, string data, TimeSpan patience, CancellationToken stop)
     {
-        if (!Directory.Exists(data)) host.Disk.MakeRoom(Math.Max(call.WorkingBytes, SpaceFiles.SizeOf(source)));
-        using var claim = host.Memory.Open();
-        if (call.Source is null) SpaceFiles.Restore(data, host.Settings, call);
-        else SpaceFiles.RescueFrom(source, call.Source.View, data, host.Settings, call.Bump, claim.Loaded);
+        if (await OnDiskAsync(() => Directory.Exists(data))) return;
+        var backup = call.Source is null
+            ? await OnDiskAsync(() => SpaceFiles.Verify(data, host.Settings, call.Memory))
+            : null;
+        var edit = backup is null || call.Reached is null
+            ? new RestoreEdit(call.Bump, KeepsLeases: !call.EndsLeases)
+            : new RevisionBump().EditOf(backup, [call.Reached]);
+        var users = await PresentUsers.ForAsync(host, Space, call, backup?.Cluster ?? Guid.Empty, stop);
+        edit = edit with { Users = users };
+        await OnDiskAsync(() =>
+        {
+            host.Disk.MakeRoom(Math.Max(call.WorkingBytes, SpaceFiles.SizeOf(source)));
+            using var claim = host.Memory.Open();
+            if (backup is not null) SpaceFiles.Restore(data, host.Settings, backup, edit);
+            else SpaceFiles.RescueFrom(source, call.Source!.View, data, host.Settings, edit, claim.Loaded);
+            return true;
+        });
+
+        async Task<T> OnDiskAsync<T>(Func<T> work)
+        {
+            try
+            {
+                return await OwnThread.Run(work).WaitAsync(patience, stop);
+            }
+            catch (BadBackupException e) when (call.Source is null)
+            {
+                var text = e.Message.Replace(SpaceFiles.BackupOf(data), "the file", StringComparison.Ordinal);
+                throw new SpaceException(SpaceError.Invalid, text);
+            }
+        }
     }
 
     private async Task SecureAsync(RecoverKvClient client, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Planning;
@@ -12,6 +13,8 @@ namespace RecoverKV.Server.Spaces.Links;
 [JsonDerivedType(typeof(ListNodes), "listNodes")]
 [JsonDerivedType(typeof(HandOver), "handOver")]
 [JsonDerivedType(typeof(Upload), "upload")]
+[JsonDerivedType(typeof(UploadEmpty), "uploadEmpty")]
+[JsonDerivedType(typeof(ReadUsers), "readUsers")]
 [JsonDerivedType(typeof(Prepare), "prepare")]
 [JsonDerivedType(typeof(Backup), "backup")]
 [JsonDerivedType(typeof(Announce), "announce")]
@@ -55,6 +58,12 @@ internal abstract record NodeCall
     /// <summary>A part of the backup from which a space is restored.</summary>
     public sealed record Upload(Guid Space, long Offset, byte[] Data) : NodeCall;
 
+    /// <summary>Stands for the upload of a backup without keys.</summary>
+    public sealed record UploadEmpty(Guid Space) : NodeCall;
+
+    /// <summary>Asks for the users and roles of a running or stopped replica.</summary>
+    public sealed record ReadUsers(SpaceRecord Space) : NodeCall;
+
     /// <summary>To the first node of a new space: makes it ready for clients.</summary>
     /// <param name="Space">The space.</param>
     /// <param name="Bump">For a restore, what is added to the revision.</param>
@@ -65,6 +74,15 @@ internal abstract record NodeCall
     public sealed record Prepare(
         Guid Space, long Bump, string? Administrator, byte[]? Hash, bool NeedsAuth, string? Creator) : NodeCall
     {
+        /// <summary>For a restore whose bump depends on the backup: how far the stores of its name have got.</summary>
+        public StoreFigures? Reached { get; init; }
+
+        /// <summary>Whether a bump takes the leases from their holders.</summary>
+        public bool EndsLeases { get; init; }
+
+        /// <inheritdoc cref="PoolCommand.NewSpace.RestoresUsers"/>
+        public bool RestoresUsers { get; init; }
+
         /// <summary>For a restore, the memory that all its nodes really have, if that is less than its quota.</summary>
         public long? Memory { get; init; }
 
@@ -90,6 +108,9 @@ internal sealed record Remains(
 {
     /// <inheritdoc cref="StoreFigures.FileBytes"/>
     public long FileBytes { get; init; }
+
+    /// <summary>Its users and roles. They are not sent with it.</summary>
+    internal AccessState? Users { get; init; }
 
     internal StoreFigures Figures => new(Uid, Revision, Keys, UsedBytes) { FileBytes = FileBytes };
 }
@@ -118,6 +139,11 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
     public CatalogueDelta? Former { get; init; }
 
     public Remains? Remains { get; init; }
+
+    public AccessRecord[]? Users { get; init; }
+
+    /// <summary>For a failure to read the users: whether the node has files that may contain them.</summary>
+    public bool HasReplica { get; init; }
 
     /// <summary>The first replica of a space that is ready to open.</summary>
     public ReplicaReport? Replica { get; init; }

@@ -1,6 +1,5 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
-using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -52,26 +51,25 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
             Source = source.IsKept ? old.Id : Guid.Empty,
             Replaces = (displaced ?? source).Space.Id,
             ReplacedFigures = displaced?.Info.Figures,
+            UsersOf = command.RestoresUsers ? old.Id : survey.Catalogue.HeirOf(old).Id,
         };
+        if (displaced?.Space.Id == space.UsersOf && space.UsersOf != old.Id)
+            space = space.WithUsersOf(displaced.Space, survey);
         var revival = new Revival(space, source, displaced);
         // An undo that cannot succeed must not stop the live space.
         if (source.IsKept) revival.Plan(survey, command);
         return revival;
     }
 
-    /// <summary>What is added to the revision and the uid of the data. An undo continues above the stores that have had
-    /// the name in between.</summary>
-    public static long BumpOf(Catalogue catalogue, SpaceRecord space, StoreFigures data, long given, bool isLossy)
+    /// <summary>Whether another store may have had the name of a new space since its source stopped.</summary>
+    public static bool HasSuccessors(Catalogue catalogue, SpaceRecord space, SpaceRecord source)
     {
-        var since = catalogue.ById.GetValueOrDefault(space.Source) is { } kept && kept.Name == space.Name
-            ? kept.Version
+        // For a rescue of the live store, and an undo, the catalogue tells which stores came earlier.
+        var since = catalogue.ById.GetValueOrDefault(source.Id) is { } own && own.Name == space.Name
+            ? own.Phase == SpacePhase.Open ? long.MaxValue : own.Version
             : 0;
-        var between = catalogue.ById.Values.Where(other => space.Source != Guid.Empty && other.Name == space.Name
-            && other.Id != space.Source
-            && (other.Id == space.Replaces || other is { Figures: not null } && other.Version > since)).ToList();
-        var margin = given > 0 || !isLossy && between.Count == 0 ? given : RevisionBump.Margin;
-        return margin
-            + (between.Count == 0 ? 0 : data.Behind([space.ReplacedFigures, .. between.Select(one => one.Figures)]));
+        return catalogue.ById.Values.Any(other => other.Name == space.Name && other.Id != source.Id
+            && (other.Id == space.Replaces || other.Figures is not null && other.Version > since));
     }
 
     /// <summary>Why writes may be missing; null if none can be.</summary>

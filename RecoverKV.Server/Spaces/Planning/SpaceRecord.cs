@@ -58,6 +58,15 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>For an undo, the kept space whose data it has.</summary>
     public Guid Source { get; init; }
 
+    /// <summary>The space whose users it continues; empty if it has begun with others.</summary>
+    public Guid UsersOf { get; init; }
+
+    /// <summary>Until it opens: whether that space is known to have authentication disabled.</summary>
+    public bool InheritsNoUsers { get; init; }
+
+    /// <summary>Until it opens: whether its backup is an empty one, which only serves to raise its revision.</summary>
+    public bool StartsEmpty { get; init; }
+
     /// <summary>Whether the replica that it is made from may lack writes.</summary>
     public bool IsLossy { get; init; }
 
@@ -88,6 +97,9 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <inheritdoc cref="StoreInfo.Id"/>
     internal Guid StoreId => Cluster == Guid.Empty ? Id : Cluster;
 
+    /// <summary>Whether it is being created without data.</summary>
+    internal bool IsBeingFounded => Phase == SpacePhase.Founding || StartsEmpty;
+
     /// <summary>Its nodes once all moves are done.</summary>
     internal string[] Target => Planned ?? Nodes;
 
@@ -114,6 +126,11 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     };
 
     /// <summary>The record that takes its place when it is erased.</summary>
-    internal SpaceRecord Delete() =>
-        new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster, Replaces = Replaces, ChangedBy = ChangedBy };
+    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, [])
+    {
+        Cluster = Cluster,
+        Replaces = Replaces,
+        UsersOf = UsersOf,
+        ChangedBy = ChangedBy,
+    };
 }

@@ -3,6 +3,8 @@ using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Spaces;
+using RecoverKV.Server.Archive.Restoring;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Host;
@@ -11,6 +13,8 @@ namespace RecoverKV.Specs.Host;
 public sealed class BumpRevisionSpec : IDisposable
 {
     private const long Bump = 1_000_000_000_000;
+
+    private const string Continues = "recoverkv: the new cluster continues.*\n";
 
     private readonly TemporaryFolder _folder = new();
     private readonly KeyValueState _source = new();
@@ -39,8 +43,7 @@ public sealed class BumpRevisionSpec : IDisposable
     {
         var (code, error) = await RunAsync(command, "--bump-revision", $"{Bump}");
         Assert.Equal(0, code);
-        var warning = command == "restore" ? "recoverkv: warning: a backup does not show what an archive has.*\n" : "";
-        Assert.Matches($"^{NeedsNote(command)}recoverkv: the new cluster continues.*\n{warning}$", error);
+        Assert.Matches($"^{NeedsNote(command)}{Continues}recoverkv: warning: .*beyond the bumped revision.*\n$", error);
 
         var state = Load();
         Assert.Equal((11 + Bump, 11 + Bump, _source.Digest), (state.Revision, state.Applied.Value, state.Digest));
@@ -57,17 +60,55 @@ public sealed class BumpRevisionSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public async Task Without_it_there_is_a_warning_and_the_history_stays(string command)
+    public async Task With_0_there_is_a_warning_and_the_history_stays(string command)
     {
-        var (code, error) = await RunAsync(command);
+        var (code, error) = await RunAsync(command, "--bump-revision", "0");
         Assert.Equal(0, code);
-        Assert.Matches($"^{NeedsNote(command)}recoverkv: warning: .*revision 11 .*--bump-revision.*\n$", error);
-        Assert.Equal(ReadStatus.Done, ReadAt(Load(), 5).Status);
+        Assert.Matches($"^{NeedsNote(command)}{Continues}recoverkv: warning: .*tokens will repeat.*\n$", error);
+        var state = Load();
+        Assert.Equal((11, 11, ReadStatus.Done), (state.Revision, state.Applied.Value, ReadAt(state, 5).Status));
     }
 
     [Theory]
+    [MemberData(nameof(Commands))]
+    public async Task Without_it_the_numbers_go_up_and_earlier_revisions_are_compacted(string command)
+    {
+        var (code, error) = await RunAsync(command);
+        Assert.Equal(0, code);
+        Assert.Matches($"^{NeedsNote(command)}{Continues}$", error);
+
+        var state = Load();
+        Assert.InRange(Math.Min(state.Revision, state.Applied.Value), RevisionBump.Margin, 1L << 53);
+        Assert.Equal((ReadStatus.Compacted, WatchStatus.Compacted), (ReadAt(state, 11).Status, WatchFrom(state, 12)));
+    }
+
+    // Each store takes 900,000 writes a second until it is lost, and no restore knows of it.
+    [Theory]
+    [InlineData(2027)]
+    [InlineData(2060)]
+    public void Restores_of_any_earlier_backup_start_above_all_stores_before_them(int year)
+    {
+        var (now, random, seen) = (new DateTimeOffset(year, 3, 1, 0, 0, 0, default), new Random(year), 200L);
+        List<StoreFigures> backups = [new(100, 100)];
+        for (var restores = 0; restores < 200; restores++)
+        {
+            var data = backups[random.Next(backups.Count)];
+            var start = data.Revision + new RevisionBump().Above(data, [], now);
+            Assert.InRange(start, seen + 1, MessageValidator.UidsAhead / 2);
+
+            var seconds = random.Next(1, 100);
+            (now, seen) = (now.AddSeconds(seconds), start + 900_000L * seconds);
+            backups.Add(new(start + 5, start + 5));
+        }
+    }
+
+    [Fact]
+    public void With_a_clock_that_is_behind_the_known_numbers_and_a_margin_decide() => Assert.Equal(
+        4900 + RevisionBump.Margin,
+        new RevisionBump().Above(new(100, 90), [new(5000, 70), null], DateTimeOffset.UnixEpoch));
+
+    [Theory]
     [InlineData("restore", "-1")]
-    [InlineData("restore", "0")]
     [InlineData("restore", "1e9")]
     [InlineData("rescue", "1000000000001")]
     [InlineData("rescue", "9223372036854775807")]
@@ -76,7 +117,7 @@ public sealed class BumpRevisionSpec : IDisposable
     {
         var (code, error) = await RunAsync(command, "--bump-revision", bump);
         Assert.Equal(2, code);
-        Assert.Contains("expected an integer from 1 to 1000000000000", error, StringComparison.Ordinal);
+        Assert.Contains("expected an integer from 0 to 1000000000000", error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Target));
     }
 

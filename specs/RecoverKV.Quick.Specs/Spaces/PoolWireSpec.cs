@@ -15,8 +15,15 @@ public sealed class PoolWireSpec
     private static readonly Guid Id = Guid.AllBitsSet;
     private static readonly Choices Chosen = new(new SpaceOptions { Replicas = 2 }, "u", [1]);
 
-    private static readonly BeginRestore Begin =
-        new("a", Chosen) { SpaceId = Id, IsForced = true, Erases = true, Bump = 5, FileBytes = 6 };
+    private static readonly BeginRestore Begin = new("a", Chosen)
+    {
+        SpaceId = Id,
+        IsForced = true,
+        Erases = true,
+        Bump = 5,
+        KeepsLeases = true,
+        FileBytes = 6,
+    };
 
     private static readonly (PoolCommand Command, int Action, string Fields)[] Forms =
     [
@@ -53,6 +60,19 @@ public sealed class PoolWireSpec
             .Where(type => type.IsSealed && type.IsSubclassOf(typeof(PoolCommand)))
             .Except(Forms.Select(form => form.Command.GetType())));
         Assert.All(Forms, form => AssertForm(form.Command, $"'action':{form.Action},{form.Fields}"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0L)]
+    [InlineData(5L)]
+    public void A_bump_that_is_absent_or_zero_arrives_as_such(long? bump)
+    {
+        var restore = new BeginRestore("a") { Bump = bump, RestoresUsers = true };
+        var undo = new Undo("a") { Bump = bump, RestoresUsers = true };
+
+        Assert.Equal(restore, PoolWire.Decode(PoolWire.Encode(restore)));
+        Assert.Equal(undo, PoolWire.Decode(PoolWire.Encode(undo)));
     }
 
     // A node of 0.5.0 heeds isDryRun for the actions 2, 3, 5, 6, 7 and 13 only, and does not know 20.

@@ -52,11 +52,18 @@ public sealed class GenerationsSpec : IDisposable
         Assert.Matches("warning: .*repeat", (await RunAsync($"space restore d {fromA} --keep-revision", third)).Error);
         var file = _archive.Folder.File("a.rkv");
         Succeeds(await RunAsync($"backup {file} --space a", third));
-        foreach (var line in new[] { "space create b", $"space restore b {file} --bump-revision 5" })
+        foreach (var line in new[] { "space create b", $"space restore b {file}" })
         {
+            var before = await PutAsync(third.Contact, "b");
             Succeeds(await RunAsync("space delete b --confirm b", third));
-            Assert.Matches("warning: .*tokens repeat", (await RunAsync($"{line} --quota 16MiB", third)).Error);
+            Assert.DoesNotContain("repeat", (await RunAsync($"{line} --quota 16MiB", third)).Error);
+            var now = await PutAsync(third.Contact, "b");
+            Assert.True(now.Uid > before.Uid && now.Revision > before.Revision, $"{line}: {now}");
         }
+
+        Succeeds(await RunAsync("space delete b --confirm b", third));
+        var kept = await RunAsync($"space restore b {file} --bump-revision 0 --quota 16MiB", third);
+        Assert.Matches("warning: .*tokens repeat", kept.Error);
     }
 
     [Fact]
