@@ -67,7 +67,7 @@ public sealed record ProtocolOptions
     internal TimeSpan ShortLease { get; init; }
 
     /// <summary>R5: whether this replica takes no read lease, so that a majority confirms each of its reads.</summary>
-    internal bool ReadsByMajority { get; init; }
+    internal bool ReadsByMajority { get; init; } = true;
 
     internal bool HasLongLeases => ShortLease == TimeSpan.Zero && !ReadsByMajority;
 

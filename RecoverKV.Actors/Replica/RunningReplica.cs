@@ -92,7 +92,7 @@ internal sealed class RunningReplica
         _context.Log.Write(
             LogEvents.ClockPaused,
             $"The machine was paused for {(long)missed.TotalMilliseconds} ms, or its wall clock was set forward, so "
-            + "this node gave up its read lease. If machines can be paused, set recoverkv.read-mode = majority");
+            + "this node gave up its read lease. If machines can be paused, remove recoverkv.read-mode = lease");
     }
 
     /// <summary>Whether a message requires a restart from disk: with a peer's checkpoint (R10), or with the limits of

@@ -82,12 +82,9 @@ internal static class StatusText
 
     private static string ReadMode(StatusOverview overview)
     {
-        if (overview.ReadsByMajority) return "\nread-mode = majority is in force: no node uses read leases\n";
-        var others = overview.ReadModes.Where(node => node.ByMajority != true)
-            .Select(node => node.Node + (node.ByMajority is null ? " has not reported its mode" : " uses read leases"))
-            .ToList();
-        return others.Count == overview.ReadModes.Count() ? "" : "\n" + TextTable.Wrap(
-            FailureText.OneLine($"read-mode = majority needs all nodes, but {string.Join(", and ", others)}"));
+        var leasing = overview.ReadModes.Where(node => node.ByMajority == false).Select(node => node.Node).ToList();
+        return leasing.Count == 0 ? "" : "\n" + TextTable.Wrap(FailureText.OneLine(
+            $"read-mode = lease on {string.Join(", ", leasing)}: linearizable reads rely on clocks"));
     }
 
     private static string Table(NodeStatus[] nodes, StatusOverview overview)

@@ -63,8 +63,8 @@ internal sealed record ChaosOptions
     /// <summary>Whether the journals keep only a few seconds of writes.</summary>
     public bool ShortJournal { get; init; }
 
-    /// <summary>Whether the nodes use no read leases.</summary>
-    public bool NoLeases { get; init; }
+    /// <summary>Whether the nodes use read leases.</summary>
+    public bool Leases { get; init; }
 
     /// <summary>The <c>node</c> command of an earlier release. With it, the run is a
     /// <see cref="Faults.RollingUpgrade"/>, whatever its <see cref="Time"/>.</summary>

@@ -20,7 +20,7 @@ internal static class ChaosReport
                 $"--nodes {options.Nodes}{(options.Auth ? " --auth" : options.Tls ? " --tls" : "")}");
         if (options.Archive) (title, command) = ($"{title}, archive", $"{command} --archive");
         if (options.ShortJournal) (title, command) = ($"{title}, short journal", $"{command} --short-journal");
-        if (options.NoLeases) (title, command) = ($"{title}, no read leases", $"{command} --no-leases");
+        if (options.Leases) (title, command) = ($"{title}, read leases", $"{command} --leases");
         text.Append(CultureInfo.InvariantCulture, $"""
             ## {title}
 

@@ -52,10 +52,12 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         var preloads = new Preloads(
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
             Wanted(FaultKind.SlowDisk) || Wanted(FaultKind.FailingSync) ? await SlowDisk.CompileAsync(_folder) : null,
-            Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
+            Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null,
+            // Read leases are not safe under this fault.
+            Wanted(FaultKind.StoppedClocks) && !options.Leases ? await PausableClocks.CompileAsync(_folder) : null);
         await using var archive = new ArchiveDrill(_folder, network);
         var settings = (options.ShortJournal ? ForgetsSoon : Logged)
-            + (options.NoLeases ? "\nread-mode = majority\n" : "")
+            + (options.Leases ? "\nread-mode = lease\n" : "")
             + (options.Archive ? await archive.PrepareAsync(options.Time) : "");
         await using var cluster = await ChaosCluster.StartAsync(
             options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside,

@@ -39,7 +39,7 @@ internal static partial class Program
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
             Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder,
-            Archive, ShortJournal, NoLeases,
+            Archive, ShortJournal, Leases,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
@@ -149,7 +149,7 @@ internal static partial class Program
             Auth = parsed.GetValue(Auth),
             Archive = parsed.GetValue(Archive),
             ShortJournal = parsed.GetValue(ShortJournal),
-            NoLeases = parsed.GetValue(NoLeases),
+            Leases = parsed.GetValue(Leases),
             Kinds = kinds,
         };
         return RunAsync(parsed, options, cancellation);

@@ -88,9 +88,9 @@ internal static partial class Program
         Description = "Journals are truncated every few seconds, so that faults meet checkpoints and state transfers."
     };
 
-    private static readonly Option<bool> NoLeases = new("--no-leases")
+    private static readonly Option<bool> Leases = new("--leases")
     {
-        Description = "The nodes have read-mode = majority.",
+        Description = "The nodes have read-mode = lease, and no fault stops their clocks.",
     };
 
     private static readonly Option<bool> Auth = new("--auth")

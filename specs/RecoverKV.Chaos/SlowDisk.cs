@@ -6,12 +6,5 @@ internal static class SlowDisk
 {
     /// <summary>Compiles it into a folder.</summary>
     /// <returns>Its path; null where it cannot be compiled.</returns>
-    public static async Task<string?> CompileAsync(string folder)
-    {
-        if (!OperatingSystem.IsLinux() || !Commands.Exists("cc")) return null;
-        var library = Path.Combine(folder, "slowdisk.so");
-        var source = Path.Combine(AppContext.BaseDirectory, "slowdisk.c");
-        var (code, _, _) = await Commands.TryAsync("cc", "-shared", "-fPIC", "-O2", "-o", library, source, "-ldl");
-        return code == 0 ? library : null;
-    }
+    public static Task<string?> CompileAsync(string folder) => Cluster.Preloads.CompileAsync(folder, "slowdisk");
 }

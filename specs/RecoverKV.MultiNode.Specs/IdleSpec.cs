@@ -49,7 +49,7 @@ public sealed class IdleSpec : MultiNodeSpec
 
     [Fact]
     public async Task The_renewals_of_long_read_leases_keep_no_replica_awake() =>
-        await IdleAsync(await StartClusterAsync(3, "recoverkv.read-lease = off"));
+        await IdleAsync(await StartClusterAsync(3, "recoverkv { read-mode = lease, read-lease = off }"));
 
     [Fact]
     public async Task An_idle_sequencer_drops_a_silent_member_and_takes_it_back()

@@ -168,7 +168,9 @@ internal static class MutationSearch
         InjectedBugs.ForgottenRunsAgain or InjectedBugs.DroppedVersionsNotCounted => run.IsShortOfResults,
         InjectedBugs.QuotaIgnored => run.Options.MemoryQuota < long.MaxValue,
         InjectedBugs.PartialDeleteVisible => run.Options.DeletesPerStep < run.Keys,
-        InjectedBugs.LeaseAgesIgnored or InjectedBugs.EndedLeasesKept => run.Coordination.Leases,
+        InjectedBugs.LeaseAgesIgnored or InjectedBugs.EndedLeasesKept => run.Coordination.Leases && !run.HasWildClocks,
+        InjectedBugs.NoLeaseCheck or InjectedBugs.NoWaitForLease or InjectedBugs.MinorityGrantsLease =>
+            run.MajorityReaders < 1,
         InjectedBugs.ReadModeIgnored => run.HasWildClocks,
         InjectedBugs.LeaseTimeStretched => run.LastingDelays.Pause > run.Options.Lease,
         InjectedBugs.CampaignTimeFixed => run.LastingDelays.Sync > run.Options.Lease,

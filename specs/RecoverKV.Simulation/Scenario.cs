@@ -261,7 +261,7 @@ public sealed record Scenario
             MaxDiskDelay = TimeSpan.FromMilliseconds(random.OneOf(0.5, 5, 30)),
             MaxMailboxDelay = maxDelay * new Prng(seed ^ 0x3A11).OneOf(0, 0.01, 0.01, 0.1, 0.5),
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
-            MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 0, 0, 0, 0.5, 1, 1),
+            MajorityReaders = new Prng(seed ^ 0x3A70).OneOf(0, 0, 1, 1, 1, 0.5, 1, 1),
             HasOlderNodes = new Prng(seed ^ 0x01DE).Chance(0.2),
             IsShortOfResults = new Prng(seed ^ 0x4E50).Chance(0.2),
             Drill = new Prng(seed ^ 0xD210).Pick(Enum.GetValues<Drill>()),

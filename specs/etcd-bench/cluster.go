@@ -88,8 +88,8 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	}
 	config := fmt.Sprintf(`recoverkv { node = n%d, %s, data = %q, secret = "only for this benchmark"
 		etcd { enabled = on, port = %d } }`, i, peers, data, c.port+i)
-	if c.name == "majority" {
-		config += "\nrecoverkv.read-mode = majority"
+	if c.name == "lease" {
+		config += "\nrecoverkv.read-mode = lease"
 	}
 	if *roundTrip > 0 {
 		config += fmt.Sprintf("\nrecoverkv.bind.host = %q", peerHost())

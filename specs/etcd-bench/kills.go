@@ -40,7 +40,7 @@ func (c *cluster) killLeader() ([]figure, error) {
 		return nil, err
 	}
 	victim := c.leader
-	// The leader serves reads too, so that it dies with a read lease.
+	// The leader serves reads too, so that with read-mode = lease it dies with a read lease.
 	reading, stopReading := context.WithCancel(running)
 	go func() {
 		for reading.Err() == nil && sleep(5*time.Millisecond) {

@@ -16,7 +16,7 @@ import (
 const help = `Usage: specs/compare-with-etcd.sh [OPTION]... [[NAME=]PROGRAM]...
 
 Each PROGRAM is a published recoverkv. Without one, this checkout is published and measured.
-With the NAME majority, its nodes have read-mode = majority.
+With the NAME lease, its nodes have read-mode = lease.
 
 `
 

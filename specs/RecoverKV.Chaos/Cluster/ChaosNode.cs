@@ -13,6 +13,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 {
     private readonly StreamWriter _log = new(folder + ".log", append: true) { AutoFlush = true };
     private readonly ConcurrentQueue<Restart> _restarts = new();
+    private readonly PausableClocks _clocks = new(folder + ".hidden");
     private Process? _process;
     private bool _killed;
 
@@ -76,6 +77,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
             [.. Release ?? Commands.Program("recoverkv", "node"), "--config", ConfigFile, "--stop-with-stdin"]));
         if (preloads.All.Length > 0) start.Environment["LD_PRELOAD"] = preloads.All;
         if (preloads.SlowDisk is not null) start.Environment["RECOVERKV_SLOW_DISK"] = DiskFile;
+        if (preloads.StoppedClocks is not null) _clocks.Prepare(start);
         if (preloads.FakeTime is not null)
         {
             if (!File.Exists(ClockFile)) SetClock(TimeSpan.Zero);
@@ -134,7 +136,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 
     public void Pause() => Signals.Send(Pid, Signals.Stop);
 
-    public void Continue() => Signals.Send(Pid, Signals.Continue);
+    public void PauseWithClocks() => _clocks.Pause(Pid);
+
+    public void Continue() => _clocks.Continue(Pid);
 
     /// <summary>The wall clock jumps; a process that runs sees it at once.</summary>
     public void SetClock(TimeSpan offset) => File.WriteAllText(ClockFile,

@@ -40,6 +40,7 @@ internal enum FaultKind
     SlowDisks,
     Starvation,
     SlowInput,
+    StoppedClocks,
 }
 
 internal static class FaultKinds
@@ -52,6 +53,7 @@ internal static class FaultKinds
         FaultKind.KillAll => "kill -9 of all nodes",
         FaultKind.Pause => "SIGSTOP of one node for up to 3 lease times",
         FaultKind.PauseAll => "SIGSTOP of several nodes for up to 3 lease times",
+        FaultKind.StoppedClocks => "one node paused with all its clocks for up to 3 lease times",
         FaultKind.CleanStop => "graceful stop of one node",
         FaultKind.Isolate => "one node partitioned from its peers",
         FaultKind.Halves => "partition into two groups",

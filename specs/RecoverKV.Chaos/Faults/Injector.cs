@@ -30,6 +30,7 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
                 cluster.Network.Throttles && cluster.Preloads.BadLink is not null,
             FaultKind.FullDisk or FaultKind.FullDisks => cluster.Disks.AreSmall,
             FaultKind.ClockJump => cluster.Preloads.FakeTime is not null,
+            FaultKind.StoppedClocks => cluster.Preloads.StoppedClocks is not null,
             FaultKind.SlowDisk or FaultKind.SlowDisks or FaultKind.FailingSync => cluster.Preloads.SlowDisk is not null,
             _ => true,
         });
@@ -51,6 +52,9 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
                 return Pause([node], random.NextDouble() * 3 * lease);
             case FaultKind.PauseAll:
                 return Pause(Sample(random.Next(2, cluster.Nodes.Count + 1)), random.NextDouble() * 3 * lease);
+            case FaultKind.StoppedClocks:
+                if (node.IsRunning) node.PauseWithClocks();
+                return Pause([node], random.NextDouble() * 3 * lease);
             case FaultKind.LongSilence:
                 return Pause([node], LongSilence);
             case FaultKind.SlowMember:

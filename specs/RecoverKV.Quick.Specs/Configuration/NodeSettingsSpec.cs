@@ -36,15 +36,15 @@ public class NodeSettingsSpec
     [Theory]
     [InlineData("")]
     [InlineData("tolerated-delay = 1s, heartbeat-interval = 200ms")]
-    [InlineData("lease = 3s, read-lease = 100ms, drop-after = 100ms")]
-    [InlineData("lease = 3s, read-mode = majority, drop-after = off")]
+    [InlineData("read-mode = lease, lease = 3s, read-lease = 100ms, drop-after = 100ms")]
+    [InlineData("lease = 3s, drop-after = off")]
     [InlineData(
-        "lease = 3s",
+        "read-mode = lease, lease = 3s",
         "read-lease: it is off because lease is set, and so is the quick fail-over: writes wait about 3000ms .*100ms$",
         "drop-after: it is off because lease is set, so writes wait 3000ms .* set drop-after = 100ms;")]
-    [InlineData("read-lease = off", "read-lease: it is off, and so is the quick fail-over")]
+    [InlineData("read-mode = lease, read-lease = off", "read-lease: it is off, and so is the quick fail-over")]
     [InlineData("silence-limit = 5s, tolerated-delay = 1s", "drop-after: .* silence-limit is .* 5000ms .* = 3000ms;")]
-    [InlineData("lease = 3s, silence-limit = 3s, read-mode = majority", "drop-after: .* lease and silence-limit are")]
+    [InlineData("lease = 3s, silence-limit = 3s", "drop-after: .* lease and silence-limit are")]
     public void A_node_says_what_its_settings_have_turned_off(string settings, params string[] expected)
     {
         var warnings = With(settings).Warnings;
@@ -169,7 +169,7 @@ public class NodeSettingsSpec
         { "lease", "1000ms", "2s", s => Protocol(s).Lease },
         { "heartbeat-interval", "100ms", "0.2s", s => Protocol(s).HeartbeatInterval },
         { "silence-limit", "1000ms", "1 m", s => Protocol(s).SilenceLimit },
-        { "read-mode", "lease", "majority", s => Protocol(s).ReadsByMajority },
+        { "read-mode", "majority", "lease", s => Protocol(s).ReadsByMajority },
         { "read-lease", "auto", "off", s => Protocol(s).ShortLease },
         { "drop-after", "auto", "300ms", s => Protocol(s).DropAfter },
         { "max-replicas", "500", "0", s => s.Pool.MaxReplicas },

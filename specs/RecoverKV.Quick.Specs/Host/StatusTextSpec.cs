@@ -110,6 +110,8 @@ public sealed class StatusTextSpec
         c: 43% of the state copied
         d: has not started yet, or is unreachable
 
+        read-mode = lease on a, b, c: linearizable reads rely on clocks
+
         pool  address  zone  version  reachable  role
         a     h:1      eu-1  0.2.0    yes        member
         b     h:2      -     0.2.0    yes        learner

@@ -67,7 +67,7 @@ public sealed class AnyMajoritySpec
     [Fact]
     public void A_member_that_settles_a_joint_view_outlasts_the_read_lease_of_a_removed_one()
     {
-        var cluster = new LinkedCores(4, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(4, change: LinkedCores.OfLeasingNode);
         Assert.True(!cluster.Finds(4, "k") && cluster.HasReadLease(4));
         cluster.CutOff.Add(4);
         cluster.Hold(packet => packet is { From: 1, Message: Canvass } && cluster[1].Core.View.IsJoint);

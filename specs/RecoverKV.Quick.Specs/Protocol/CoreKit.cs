@@ -85,6 +85,8 @@ internal sealed class CoreKit
             // Links that are known to be fast; FlowControlSpec has the small start.
             MinWindowBytes = 8 * 1024 * 1024,
             IsSelfContained = false,
+            // Long read leases, so that the effects of a read are its answer; LinkedCores.OfNode has the default.
+            ReadsByMajority = false,
         };
         return new CoreKit(options is null ? made : options(made), journal, lost, silent, before);
     }

@@ -10,9 +10,13 @@ public sealed class FollowerFailureSpec
 {
     [Fact]
     [ScriptOf(InjectedBugs.HoldUpIgnored)]
-    public void A_lost_follower_costs_writes_a_tenth_of_a_second()
+    public void A_lost_follower_costs_writes_a_tenth_of_a_second() => LoseFollower(LinkedCores.Writing());
+
+    [Fact]
+    public void So_does_one_with_a_read_lease() => LoseFollower(LinkedCores.Writing(hasLeases: true));
+
+    private static void LoseFollower(LinkedCores cluster)
     {
-        var cluster = LinkedCores.Writing();
         Assert.True(cluster.Finds(3, "k"));
         cluster.CutOff.Add(3);
         var wait = cluster.Put("l");
@@ -27,7 +31,7 @@ public sealed class FollowerFailureSpec
     [InlineData(40)]
     public void A_follower_holds_a_lease_while_it_serves_reads_and_no_longer(int distance)
     {
-        var cluster = LinkedCores.Writing();
+        var cluster = LinkedCores.Writing(hasLeases: true);
         cluster.Delay = (_, _) => distance;
         var waits = new List<int>();
         for (var i = 0; i < 100; i++, cluster.Wait(20))
@@ -46,7 +50,7 @@ public sealed class FollowerFailureSpec
     [Fact]
     public void A_follower_with_long_leases_is_waited_out()
     {
-        var cluster = new LinkedCores(3, change: o => o.Self.Node == Node(3) ? o : LinkedCores.OfNode(o));
+        var cluster = new LinkedCores(3, change: o => o.Self.Node == Node(3) ? o : LinkedCores.OfLeasingNode(o));
         cluster.KeepWriting();
         cluster.Wait(12_000);
         Assert.True(cluster[3].Core.HasReadLease(cluster[3].Now));
@@ -139,7 +143,7 @@ public sealed class FollowerFailureSpec
     [InlineData(2, 320)]
     public void One_slow_grant_does_not_lengthen_the_next_lease(int slowGrants, int expected)
     {
-        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(3, change: LinkedCores.OfLeasingNode);
         var requests = cluster.Record(packet => packet.Message is Confirm);
         for (var read = 0; read <= slowGrants + 1; read++, cluster.Wait(200))
         {

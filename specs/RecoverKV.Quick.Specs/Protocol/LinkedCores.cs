@@ -91,14 +91,18 @@ internal sealed partial class LinkedCores
 
     public string Learners => string.Join(' ', View.Learners.Select(learner => learner.Node));
 
-    /// <summary>The short times that a node has by default.</summary>
+    /// <summary>The read mode and the short times that a node has by default.</summary>
     public static ProtocolOptions OfNode(ProtocolOptions options) =>
+        OfLeasingNode(options) with { ReadsByMajority = true };
+
+    /// <summary>Those of a node with <c>read-mode = lease</c>.</summary>
+    public static ProtocolOptions OfLeasingNode(ProtocolOptions options) =>
         options with { ShortLease = Ms(100), DropAfter = Ms(100), Seed = (ulong)options.Self.Node.Name[^1] };
 
     /// <summary>Three such nodes, which have been taking writes for a while.</summary>
-    public static LinkedCores Writing()
+    public static LinkedCores Writing(bool hasLeases = false)
     {
-        var cluster = new LinkedCores(3, change: OfNode);
+        var cluster = new LinkedCores(3, change: hasLeases ? OfLeasingNode : OfNode);
         cluster.Put("k");
         cluster.KeepWriting();
         cluster.Wait(10_000);

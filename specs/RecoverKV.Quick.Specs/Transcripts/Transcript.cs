@@ -22,7 +22,8 @@ internal sealed partial class Transcript
 
     /// <summary>A store of three nodes with its first view, and a client's session.</summary>
     public Transcript(
-        Func<ProtocolOptions, ProtocolOptions>? options = null, TimeSpan checkpoints = default, ulong seed = 1)
+        Func<ProtocolOptions, ProtocolOptions>? options = null, TimeSpan checkpoints = default, ulong seed = 1,
+        bool hasLeases = false)
     {
         var defaults = new ProtocolOptions { Self = default, Nodes = [], Run = 0, Seed = 0 };
         defaults = defaults with { ShortLease = TimeSpan.FromMilliseconds(100) };
@@ -42,7 +43,7 @@ internal sealed partial class Transcript
             MaxDiskDelay = TimeSpan.FromMilliseconds(0.1),
             MaxMailboxDelay = TimeSpan.Zero,
             MeanBetweenCheckpoints = checkpoints,
-            MajorityReaders = 0,
+            MajorityReaders = hasLeases ? 0 : 1,
             HasOlderNodes = false,
             IsShortOfResults = false,
             UnequalLeases = false,

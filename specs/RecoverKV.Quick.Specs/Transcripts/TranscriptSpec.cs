@@ -68,7 +68,7 @@ public sealed class TranscriptSpec
 
     private static Transcript QuickFailOver()
     {
-        var story = new Transcript();
+        var story = new Transcript(hasLeases: true);
         story.Run(5);
         story.Tell("n1 leads. A read makes it ask for a read lease of 100 ms, which the others note and grant (R5).");
         story.Get(1, key: 1);
@@ -107,7 +107,7 @@ public sealed class TranscriptSpec
 
     private static Transcript DroppedMember()
     {
-        var story = new Transcript();
+        var story = new Transcript(hasLeases: true);
         story.Run(5);
         story.Tell("A read brings n3 a read lease (R5).");
         story.Get(3, key: 1);

@@ -58,7 +58,7 @@ public sealed class EmbeddedServerSpec : IDisposable
     public async Task A_bare_node_and_a_server_with_key_spaces_each_say_once_what_a_setting_has_turned_off()
     {
         const string warning = "recoverkv.read-lease: it is off because lease is set";
-        var hocon = Hocon("lease = 1s");
+        var hocon = Hocon("read-mode = lease, lease = 1s");
         await using (await RecoverKvNode.StartAsync(NodeSettings.FromText(hocon) with { LoggerFactory = _log }))
             await _log.UntilAsync(warning);
         await using (var server = await RecoverKvServer.StartAsync(hocon, _log))

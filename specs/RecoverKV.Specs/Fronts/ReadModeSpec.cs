@@ -6,7 +6,7 @@ using RecoverKV.Specs.Native;
 
 namespace RecoverKV.Specs.Fronts;
 
-/// <summary>Three processes that change to <c>read-mode = majority</c> one at a time.</summary>
+/// <summary>Three processes that change from <c>read-mode = lease</c> to the default one at a time.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ReadModeSpec : IAsyncLifetime
 {
@@ -17,19 +17,21 @@ public sealed class ReadModeSpec : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
     [Fact]
-    public async Task Status_shows_when_it_is_in_force_and_when_the_cluster_takes_no_writes()
+    public async Task Status_shows_which_nodes_use_leases_and_when_the_cluster_takes_no_writes()
     {
         var settings = SelfTestNode.Members(_nodes) + ", tolerated-delay = 1s";
-        await Task.WhenAll(_nodes.Select(node => node.StartAsync(settings)));
-        Assert.DoesNotContain("read-mode", await HealthyStatusAsync());
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync(settings + ", read-mode = lease")));
+        Assert.Contains("read-mode = lease on a, b, c:", await HealthyStatusAsync());
         await _nodes[0].CreateSpaceAsync();
         await using var client = await _nodes[0].ConnectAsync();
         await using var team = await _nodes[0].ConnectAsync("team");
 
         foreach (var node in _nodes)
         {
-            await node.StartAsync(settings + ", read-mode = majority");
-            Assert.Contains(node.Name == "c" ? "majority is in force" : "needs all nodes", await HealthyStatusAsync());
+            await node.StartAsync(settings);
+            var status = await HealthyStatusAsync();
+            if (node.Name == "c") Assert.DoesNotContain("read-mode", status);
+            else Assert.Contains($"read-mode = lease on {(node.Name == "a" ? "b, c" : "c")}:", status);
             foreach (var space in new[] { client, team })
             {
                 await space.PutAsync("k", node.Name);
@@ -42,7 +44,8 @@ public sealed class ReadModeSpec : IAsyncLifetime
             Assert.Equal(node.Name, Assert.Single(range.Kvs).Value.ToStringUtf8());
         }
 
-        Assert.Contains("majority is in force", await HealthyStatusAsync("--space", "team"));
+        Assert.DoesNotContain("read-mode", await HealthyStatusAsync("--space", "team"));
+        Assert.True((bool)JsonNode.Parse((await StatusAsync("--json")).Output)!["readsByMajority"]!);
         Assert.Equal(3, (await client.ListMembersAsync()).Members.Count);
 
         await Task.WhenAll(_nodes[1..].Select(node => node.KillAsync()));

@@ -36,6 +36,11 @@ internal sealed class SelfTestNode(string[] program, string name = "a") : IAsync
     /// <summary>Where its error reports go, if they should not fail the spec.</summary>
     public string? Reports { get; init; }
 
+    /// <summary>Changes how its process is started.</summary>
+    public Action<ProcessStartInfo>? Prepare { get; set; }
+
+    public int Pid => _process!.Id;
+
     /// <summary>The setting that makes these nodes a cluster.</summary>
     public static string Members(params SelfTestNode[] nodes) =>
         $"members = [{string.Join(", ", nodes.Select(node => $"\"{node.Name}@{node.Endpoint}\""))}]";
@@ -55,6 +60,7 @@ internal sealed class SelfTestNode(string[] program, string name = "a") : IAsync
             """);
         var start = Commands.Of([.. program, "self-test", "--config", _folder.File("node.conf")]);
         if (Reports is not null) start.Environment[ErrorReports.DirectoryVariable] = Reports;
+        Prepare?.Invoke(start);
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
         _process.BeginErrorReadLine();

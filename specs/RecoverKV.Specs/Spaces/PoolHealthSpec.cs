@@ -65,8 +65,8 @@ public sealed class PoolHealthSpec
     [Fact]
     public async Task Majority_reads_are_not_in_force_while_a_spare_uses_leases()
     {
-        await using var pool = await TestPool.StartAsync(1, 1, node => node == "node1" ? "read-mode = majority" : "");
-        await UntilAsync(pool, "status", "needs all nodes, but node2 uses read leases");
+        await using var pool = await TestPool.StartAsync(1, 1, node => node == "node2" ? "read-mode = lease" : "");
+        await UntilAsync(pool, "status", "read-mode = lease on node2: linearizable reads rely on clocks");
         await UntilAsync(pool, "status --json", "\"readsByMajority\": false");
     }
 

@@ -145,7 +145,7 @@ public sealed class ConfirmedReadScriptsSpec
     [Fact]
     public void A_wall_clock_that_is_set_forward_costs_no_read()
     {
-        var cluster = LinkedCores.Writing();
+        var cluster = LinkedCores.Writing(hasLeases: true);
         cluster.Input(1, (core, now) => core.ClockPaused(now));
         Assert.True(cluster.Finds(1, "k") && cluster.Finds(2, "k"));
         Assert.True(cluster.Finds(1, "k") && cluster.HasReadLease(1));
@@ -190,7 +190,7 @@ public sealed class ConfirmedReadScriptsSpec
     [Fact]
     public void A_keep_alive_asks_for_no_read_lease()
     {
-        var cluster = new LinkedCores(3, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(3, change: LinkedCores.OfLeasingNode);
         cluster.Execute(new GrantLease(7, 60_000));
         Assert.False(cluster.Finds(1, "k"));
         cluster.Wait(200);

@@ -99,7 +99,7 @@ public sealed class DisconnectionScriptsSpec
     [Fact]
     public void A_voter_that_dies_during_the_wait_for_a_lease_costs_no_time()
     {
-        var cluster = new LinkedCores(5, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(5, change: LinkedCores.OfLeasingNode);
         Assert.False(cluster.Finds(1, "k"));
         cluster.Sever(1);
         cluster.Wait(50);

@@ -72,7 +72,7 @@ public sealed class MixedReleaseScriptsSpec
     [ScriptOf(InjectedBugs.LongLeaseNotAwaited)]
     public void So_does_a_sequencer_that_drops_this_follower()
     {
-        var cluster = new LinkedCores(3, lease: 3000, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(3, lease: 3000, change: LinkedCores.OfLeasingNode);
         ImitateOldRelease(cluster, 3, hasLongLeases: true);
         cluster.Wait(3000);
         cluster.Sever(3);
@@ -83,7 +83,7 @@ public sealed class MixedReleaseScriptsSpec
     [Fact]
     public void A_view_of_0_5_0_has_neither_noted_leases_nor_a_quick_election()
     {
-        var kit = Roles.Follower(view: View1() with { NotesLeases = false }, options: LinkedCores.OfNode);
+        var kit = Roles.Follower(view: View1() with { NotesLeases = false }, options: LinkedCores.OfLeasingNode);
         kit.Receive(1, Beat(1, kit.Now));
         kit.Read(Ann, "k").Exactly(To(1, new Confirm(CoreKit.Run, 1)), To(3, new Confirm(CoreKit.Run, 1)));
         kit.Core.Disconnected(kit.Now, Node(1));

@@ -97,7 +97,7 @@ public sealed class ReadScriptsSpec
     [ScriptOf(InjectedBugs.LeaseNeverEnds, InjectedBugs.NoWaitForLease)]
     public void The_short_lease_of_a_dropped_member_ends_before_the_next_commit()
     {
-        var cluster = new LinkedCores(3, change: o => LinkedCores.OfNode(o) with { ShortLease = Ms(500) });
+        var cluster = new LinkedCores(3, change: o => LinkedCores.OfLeasingNode(o) with { ShortLease = Ms(500) });
         cluster.KeepWriting();
         cluster.Wait(10_000);
         Assert.True(cluster.Finds(3, "load"));
@@ -124,7 +124,7 @@ public sealed class ReadScriptsSpec
     [ScriptOf(InjectedBugs.RemovedLeaseIgnored)]
     public void The_lease_of_a_removed_member_is_waited_out()
     {
-        var cluster = new LinkedCores(4, change: LinkedCores.OfNode);
+        var cluster = new LinkedCores(4, change: LinkedCores.OfLeasingNode);
         Assert.True(!cluster.Finds(4, "k") && cluster.HasReadLease(4));
         cluster.CutOff.Add(4);
         cluster.AskOnce(cluster.Request(MembershipAction.Remove, "n4"));

@@ -14,7 +14,7 @@ internal static class Script
 
     /// <summary>Nodes whose read leases outlast a quick election, and end before an echo does.</summary>
     public static LinkedCores WithLeases(int members = 3) =>
-        new(members, change: options => LinkedCores.OfNode(options) with { ShortLease = Given.Ms(500) });
+        new(members, change: options => LinkedCores.OfLeasingNode(options) with { ShortLease = Given.Ms(500) });
 
     /// <summary>The node asks for a read lease, and only one member hears of it.</summary>
     public static void AskForLease(this LinkedCores cluster, int node, int grantor)
