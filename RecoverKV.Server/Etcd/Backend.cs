@@ -25,7 +25,7 @@ namespace RecoverKV.Server.Etcd;
 /// </summary>
 internal sealed class Backend(NodeStore own)
 {
-    /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
+    /// <summary>For how long a read waits for this node to serve, which covers an election. After that the client
     /// is better served by another node.</summary>
     public static readonly TimeSpan ReadTimeout = GatewayLink.Timeout;
 

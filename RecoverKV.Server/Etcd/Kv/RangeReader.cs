@@ -125,7 +125,7 @@ internal sealed class RangeReader(Backend backend)
         0, consistency, default, PageItems, Range: query.Range,
         Query: query with { KeysOnly = query.KeysOnly && query.SortBy != SortTarget.Value });
 
-    // A revision never changes, so once this node has it, further pages need no read lease.
+    // A revision never changes, so once this node has it, further pages need no confirmation.
     private static ScanRequest Next(ScanRequest request, ScanReply page) => page.Next.IsEmpty
         ? request with { Cursor = default }
         : request with
