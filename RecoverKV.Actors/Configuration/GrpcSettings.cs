@@ -35,8 +35,7 @@ public sealed record GrpcSettings
         User = read.User("grpc.user"),
     };
 
-    /// <summary>As the node has it beyond loopback, where it must have been decided; without on loopback, where the
-    /// original's clients are.</summary>
+    /// <summary>By default as the node has it. Beyond loopback, that must have been decided.</summary>
     private static bool ReadTls(SettingsReader read, bool nodeHasIt)
     {
         const string path = "recoverkv.grpc.tls";
@@ -53,7 +52,7 @@ public sealed record GrpcSettings
                 "grpc.tls",
                 $"the gRPC endpoint listens on {read.Host("grpc.host")} without TLS, so whoever can reach it can read "
                 + "and write its keys. Set recoverkv.tls.mode = on, or this setting to off to accept that.");
-        return isBeyond && nodeHasIt;
+        return nodeHasIt;
     }
 
     private static List<Member> ReadServers(SettingsReader read)

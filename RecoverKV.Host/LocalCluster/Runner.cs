@@ -112,6 +112,7 @@ internal sealed class Runner
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
         Servers = new ServerNames(() => _cluster.Options.GrpcServers),
         Tls = settings.Tls.ForClient(),
+        Credentials = settings.Grpc.Tls ? NodeCredentials.Of(settings) : null,
         User = settings.Grpc.User,
         Secret = ClusterSecret.ForDelegation(settings),
         ChaosSecret = _options.ChaosSecret,

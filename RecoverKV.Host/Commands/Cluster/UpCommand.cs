@@ -46,7 +46,7 @@ internal static class UpCommand
         var tls = new Option<bool>("--tls")
         {
             Description = "Use TLS, with certificates generated in DIR/tls. The client options are printed at startup. "
-                + "The gRPC endpoint on localhost stays unencrypted.",
+                + "For clients of the original RecoverKV, which have no TLS, add --set recoverkv.grpc.tls=off.",
         };
         var grpcPort = Arguments.Number(
             "--grpc-port", GrpcOptions.DefaultPort, 0, 65_535,

@@ -119,11 +119,12 @@ public sealed class TlsSettingsSpec : IDisposable
 
     [Theory]
     [InlineData("localhost", "", false, false)]
-    [InlineData("localhost", "", true, false)]
+    [InlineData("localhost", "", true, true)]
+    [InlineData("localhost", "off", true, false)]
     [InlineData("localhost", "on", true, true)]
     [InlineData("0.0.0.0", "", true, true)]
     [InlineData("0.0.0.0", "off", true, false)]
-    public void The_endpoint_has_TLS_as_the_node_beyond_loopback(string host, string tls, bool node, bool has)
+    public void The_endpoint_has_TLS_as_the_node(string host, string tls, bool node, bool has)
     {
         var more = $"grpc.enabled = on\ngrpc.host = {host}\ngrpc.tls = \"{tls}\"\n";
         Assert.Equal(has, Load("127.0.0.1", more + (node ? Certificates.Settings("a") : "")).Grpc.Tls);

@@ -73,6 +73,8 @@ public sealed class OriginalAccessSpec(NodeWithUsers node)
     }
 
     private Task<IAsyncDisposable> StartAsync(string user) => NodeEndpoint.StartAsync(
-        node.Own($$"""grpc { enabled = on, port = {{_port}}, servers = ["root@{{Server}}"], user = "{{user}}" }"""),
+        node.Own($$"""
+            grpc { enabled = on, tls = off, port = {{_port}}, servers = ["root@{{Server}}"], user = "{{user}}" }
+            """),
         _ => { });
 }

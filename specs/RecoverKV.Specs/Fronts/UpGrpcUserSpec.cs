@@ -12,7 +12,7 @@ public sealed class UpGrpcUserSpec
 {
     [Theory]
     [InlineData]
-    [InlineData("--tls")]
+    [InlineData("--tls", "--set", "recoverkv.grpc.tls=off")]
     public async Task A_client_that_was_opened_before_auth_enable_goes_on_as_the_user(params string[] options)
     {
         using var folder = new TemporaryFolder();

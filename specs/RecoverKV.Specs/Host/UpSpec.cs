@@ -51,7 +51,7 @@ public sealed class UpSpec : IDisposable
     }
 
     [Fact]
-    public async Task With_TLS_it_serves_those_who_show_a_certificate_and_the_original_s_clients()
+    public async Task With_TLS_it_serves_only_those_who_show_a_certificate()
     {
         await using var up = await RunningUp.StartWithTlsAsync(_data);
         string File(string name) => Path.Combine(_data, "tls", name);
@@ -66,7 +66,12 @@ public sealed class UpSpec : IDisposable
             Assert.Contains(what, error, StringComparison.Ordinal);
         }
 
-        using (var original = new Original.OriginalClient(up.GrpcPort))
+        using (var plain = new Original.OriginalClient(up.GrpcPort))
+            Assert.NotEqual(Grpc.Core.StatusCode.OK, (await plain.InitAsync("localhost:50051")).Status);
+        var credentials = RecoverKV.Client.Network.Credentials.Load(tls[1], tls[3], tls[5]);
+        using var handler = new SocketsHttpHandler { SslOptions = credentials.ClientOptions("localhost") };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null;
+        using (var original = new Original.OriginalClient(up.GrpcPort, handler))
         {
             Assert.Equal(Original.Answer.Ok(0), await original.InitAsync("localhost:50051"));
             Assert.Equal(Original.Answer.Ok(0, "b"), await original.GetAsync("a"));
