@@ -31,6 +31,8 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
 
     public string Name => $"{endpoint.Scheme}://{endpoint.Host}:{endpoint.Port}";
 
+    public AuthenticateRequest? Login => _token is null ? null : login;
+
     private GrpcChannel Channel => LazyInitializer.EnsureInitialized(ref _channel, Connect);
 
     public async Task<T> CallAsync<T>(string method, IMessage request, CancellationToken cancellation)

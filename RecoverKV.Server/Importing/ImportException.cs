@@ -13,6 +13,10 @@ internal sealed class ImportException(string message, Exception? inner = null) :
         InnerException is RpcException { Status: var status }
         && (status.StatusCode == StatusCode.PermissionDenied || status.Detail == "etcdserver: permission denied");
 
+    /// <summary>Whether etcd has answered with this error.</summary>
+    public bool Is(RpcException error) =>
+        InnerException is RpcException own && own.Status.Detail == error.Status.Detail;
+
     /// <summary>Whether the server does not have the method.</summary>
     public bool IsUnimplemented => InnerException is RpcException { StatusCode: StatusCode.Unimplemented };
 }

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Common;
 
 namespace RecoverKV.Server.Importing;
@@ -15,6 +16,9 @@ internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, 
 {
     /// <summary>What is added to the revision of the copy.</summary>
     public long Bump => Revision - Source.Totals.Revision;
+
+    public IEnumerable<string> UsersWithoutPassword =>
+        Access.Users.Values.Where(user => user.Hash.IsEmpty).Select(user => user.Name);
 }
 
 /// <summary>One import: it copies etcd into a temporary backup, compares that with etcd, and restores it.</summary>
@@ -36,6 +40,9 @@ internal sealed class ImportRun(
 
     public const string NoKeysWarning = "warning: there are no keys to copy. Those of etcd's v2 API are left behind, "
         + "and RecoverKV does not serve v2; before you stop etcd, look for them with: curl CLIENT_URL/v2/keys";
+
+    private const string Locked =
+        "authentication stays enabled, as in etcd, and no administrator's password can be copied";
 
     private readonly EtcdSource _source = new(etcd);
 
@@ -71,6 +78,9 @@ internal sealed class ImportRun(
         }
     }
 
+    private static bool IsLocked(AccessState access) => access.IsEnabled
+        && !access.Users.Values.Any(user => !user.Hash.IsEmpty && user.Roles.Contains(Principal.Root));
+
     private FileStream Lock()
     {
         try
@@ -87,28 +97,32 @@ internal sealed class ImportRun(
 
     private async Task<Imported> RunAsync(string backup, CancellationToken cancellation)
     {
-        var copied = await CopyAsync(backup, cancellation);
+        var copied = await CopyAsync(backup, needsAdministrator: false, cancellation);
         progress.Report("creating the data directories");
         var (_, cluster) = Backup.Restore(backup, target, nodes, new(copied.Bump, KeepsLeases: true), checkpoint =>
         {
             cancellation.ThrowIfCancellationRequested();
             ImportVerifier.CheckNode(checkpoint, copied.Source.Totals);
         });
-        if (!copied.Access.IsEmpty)
+        if (IsLocked(copied.Access))
             progress.Report(
-                "warning: the new cluster has authentication disabled, so every client may do everything, unless its "
-                + "nodes have auth.initial-root; set the passwords with `recoverkv user passwd USER`, then run "
-                + "`recoverkv auth enable`");
+                $"warning: {Locked}. Use a client certificate of one, or before you start the nodes, run "
+                + $"`recoverkv auth reset-root --data {Path.Combine(target, nodes[0])}`");
         return copied with { Cluster = cluster };
     }
 
     /// <summary>Only writes the backup and compares it, so the result has no cluster.</summary>
-    public async Task<Imported> CopyAsync(string backup, CancellationToken cancellation)
+    /// <param name="backup">The file.</param>
+    /// <param name="needsAdministrator">Whether it refuses a copy to which no administrator could log in.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task<Imported> CopyAsync(string backup, bool needsAdministrator, CancellationToken cancellation)
     {
         var (revision, count) = await _source.HeadAsync(cancellation);
         progress.Report($"copying {count} keys at revision {revision} from {etcd.Name}");
         var users = new ImportedUsers();
         await users.ReadAsync(etcd, cancellation);
+        if (needsAdministrator && IsLocked(users.State))
+            throw new ImportException($"{Locked}; name one with --admin and --admin-password-file");
         var copy = new EtcdCopy(_source, revision, options, users.State);
         var info = await progress.CountAsync(count, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
 

@@ -50,11 +50,12 @@ internal sealed class ImportedUsers
     /// <summary>What is left out, and why.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>Reads them from a running etcd, as they are now. It does not reveal passwords, so the users have none,
-    /// and authentication is disabled.</summary>
+    /// <summary>Reads them from a running etcd, as they are now, and whether authentication is enabled. It does not
+    /// reveal passwords, so only the user of the import has one.</summary>
     /// <exception cref="ImportException">etcd cannot be read.</exception>
     public async Task ReadAsync(IEtcdConnection etcd, CancellationToken cancellation)
     {
+        var isEnabled = etcd.Login is not null || await ChecksPasswordsAsync(etcd, cancellation);
         try
         {
             var roles = await etcd.CallAsync<Api.AuthRoleListResponse>(
@@ -65,17 +66,21 @@ internal sealed class ImportedUsers
             var users = await etcd.CallAsync<Api.AuthUserListResponse>(
                 "Auth/UserList", new Api.AuthUserListRequest(), cancellation);
             foreach (var user in users.Users)
-                AddUser(user, default, (await etcd.CallAsync<Api.AuthUserGetResponse>(
+                AddUser(user, HashOf(user, etcd.Login), (await etcd.CallAsync<Api.AuthUserGetResponse>(
                     "Auth/UserGet", new Api.AuthUserGetRequest { Name = user }, cancellation)).Roles);
         }
         catch (ImportException e) when (e.IsDenied || e.IsUnimplemented)
         {
             _state = AccessState.Empty;
             _warnings.Clear();
-            _warnings.Add("etcd's users and roles are not copied: " + (e.IsDenied
-                ? "only a user with the role root can read them, and the new cluster has authentication disabled"
-                : "the server does not have that API"));
+            _warnings.Add("etcd's users and roles are not copied: "
+                + (e.IsDenied ? "only a user with the role root can read them" : "the server does not have that API"));
+            isEnabled |= e.IsDenied;
+            if (isEnabled) AddUser(Principal.Root, default, [Principal.Root]);
         }
+
+        if (isEnabled && !Apply("authentication", new(AccessAction.Enable)))
+            throw new ImportException("etcd has authentication enabled, but no user root with the role root");
     }
 
     /// <summary>Reads them from etcd's database, with their passwords and whether authentication is enabled.</summary>
@@ -104,6 +109,31 @@ internal sealed class ImportedUsers
         if (isEnabled && !Apply("authentication", new(AccessAction.Enable)))
             throw new FormatException("it has authentication enabled, but no user root with the role root");
     }
+
+    // etcd 3.4 has no call that tells this. No user has an empty name.
+    private static async Task<bool> ChecksPasswordsAsync(IEtcdConnection etcd, CancellationToken cancellation)
+    {
+        try
+        {
+            await etcd.CallAsync<Api.AuthenticateResponse>(
+                "Auth/Authenticate", new Api.AuthenticateRequest(), cancellation);
+            return true;
+        }
+        catch (ImportException e) when (e.IsUnimplemented || e.Is(EtcdErrors.AuthDisabled))
+        {
+            return false;
+        }
+        catch (ImportException e) when (e.Is(EtcdErrors.AuthFailed))
+        {
+            return true;
+        }
+    }
+
+    private static byte[] HashOf(string user, Api.AuthenticateRequest? login) =>
+        login is { Password.Length: > 0 } && login.Name == user
+        && Encoding.UTF8.GetByteCount(login.Password) <= PasswordHash.MaxPasswordBytes
+            ? PasswordHash.Create(login.Password)
+            : [];
 
     // Names that are not UTF-8 could otherwise become equal. The control character gets them refused.
     private static string NameOf(ReadOnlySpan<byte> bytes) =>

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
@@ -60,7 +59,7 @@ internal static class ImportCommand
                 + $"{copied.Revision}, verified{terminal.Out.NewLine}imported as a new store, {imported.Cluster:D}, of "
                 + $"{string.Join(", ", names)}, which continues from revision {imported.Revision}",
                 json => Write(json, target, names, etcd.Name, imported));
-            if (!JsonOutput.IsRequested(parsed)) PrintUsers(terminal, imported.Access);
+            if (!JsonOutput.IsRequested(parsed)) PrintUsers(terminal, imported);
             return ExitCode.Done;
         });
         return command;
@@ -74,11 +73,9 @@ internal static class ImportCommand
         var change = await space.PlanAsync(client, pool.Listed, cancellation);
         using var scratch = new ScratchDirectory(null);
         var backup = scratch.File("backup.rkv");
-        var copied = await run.CopyAsync(backup, cancellation);
-        if (!copied.Access.IsEmpty)
-            progress.Report(
-                "warning: the users are copied without passwords, and authentication is disabled unless the space "
-                + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
+        var copied = await run.CopyAsync(backup, needsAdministrator: !space.HasAdministrator, cancellation);
+        if (copied.UsersWithoutPassword.Any())
+            progress.Report("warning: users are copied without passwords; set them with `user passwd --space`");
         await using var file = File.OpenRead(backup);
         // Clients of an earlier space of this name may have seen higher numbers than etcd's.
         var further = new RevisionBump().EditOf(
@@ -107,13 +104,16 @@ internal static class ImportCommand
         }
     }
 
-    private static void PrintUsers(Terminal terminal, AccessState access)
+    private static void PrintUsers(Terminal terminal, Imported imported)
     {
+        var access = imported.Access;
         if (access.IsEmpty) return;
-        terminal.Out.WriteLine($"copied {access.Roles.Count} roles and {access.Users.Count} users");
-        if (access.Users.Count == 0) return;
+        terminal.Out.WriteLine(
+            $"authentication is {(access.IsEnabled ? "enabled" : "disabled")}, as in etcd, with {access.Roles.Count} "
+            + $"roles and {access.Users.Count} users");
+        if (!imported.UsersWithoutPassword.Any()) return;
         terminal.Out.WriteLine("these users need a password, unless they log in with a client certificate:");
-        foreach (var name in access.Users.Keys) terminal.Out.WriteLine($"  {name}");
+        foreach (var name in imported.UsersWithoutPassword) terminal.Out.WriteLine($"  {name}");
     }
 
     private static void Write(Utf8JsonWriter json, string target, string[] nodes, string endpoint, Imported imported)
@@ -123,7 +123,7 @@ internal static class ImportCommand
         json.WriteStrings("nodes", nodes);
         json.WriteNumber("revision", imported.Revision);
         json.WriteStrings("roles", imported.Access.Roles.Keys);
-        json.WriteStrings("usersWithoutPassword", imported.Access.Users.Keys);
+        json.WriteStrings("usersWithoutPassword", imported.UsersWithoutPassword);
         json.WriteStartObject("source");
         json.WriteString("endpoint", endpoint);
         json.WriteNumber("keys", imported.Source.Totals.Keys);

@@ -10,6 +10,8 @@ internal sealed class NewSpace(
 {
     public string Name => name;
 
+    public bool HasAdministrator => administrator is not null;
+
     /// <summary>Whether it takes the place of an existing space of that name.</summary>
     public bool Replaces { get; init; }
 

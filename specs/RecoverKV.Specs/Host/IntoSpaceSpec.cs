@@ -52,6 +52,34 @@ public sealed class IntoSpaceSpec : IDisposable
         Assert.Empty((await pool.RunAsync("get k")).Output);
     }
 
+    [ProgramFact("etcd", SourceEtcd.Remedy)]
+    public async Task An_etcd_with_authentication_becomes_a_closed_space_that_has_an_administrator()
+    {
+        using var etcd = await SourceEtcd.StartAsync("--bcrypt-cost", "4");
+        await etcd.Client.PutAsync("k", "imported");
+        string[] commands =
+        [
+            "role add all", "role grant-permission all read  --prefix", "user add root:p", "user add reader:p",
+            "user grant-role reader all", "auth enable",
+        ];
+        foreach (var command in commands) await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));
+        await File.WriteAllTextAsync(_folder.File("p"), "p");
+        await using var pool = await TestPool.StartAsync(1);
+        var password = $"--password-file {_folder.File("p")}";
+        var import = $"import --etcd {etcd.Url} {password} --quota 16MiB --into-space";
+
+        Succeeds(await pool.RunAsync($"{import} a --user root"));
+        Assert.Contains("--admin", (await pool.RunAsync($"{import} b --user reader")).Error, StringComparison.Ordinal);
+        Succeeds(await pool.RunAsync(
+            $"{import} b --user reader --admin root --admin-password-file {_folder.File("p")}"));
+
+        foreach (var get in new[] { "get k --space a", "get k --space b" })
+        {
+            Assert.Equal(RecoverKV.Host.ExitCode.Denied, (await pool.RunAsync(get)).Code);
+            Assert.Equal("imported", (await pool.RunAsync($"{get} --user root {password}")).Output.Trim());
+        }
+    }
+
     [Theory]
     [InlineData("restore a.rkv dir --into-space a", "cannot be used with DIR")]
     [InlineData("restore a.rkv dir --quota 1GiB", "--quota requires --into-space")]

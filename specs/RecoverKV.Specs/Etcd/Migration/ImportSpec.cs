@@ -199,15 +199,15 @@ public sealed class ImportSpec : IDisposable
 
         var run = await ImportAsync(etcd.Url, Login("root", "r"));
 
-        Assert.Matches("(?s)copied 3 roles and 2 users\n.*need a password.*:\n  app\n  root\n$", run.Output);
-        Assert.Contains("the new cluster has authentication disabled", run.Error, StringComparison.Ordinal);
+        Assert.Matches("(?s)is enabled.* 3 roles and 2 users\n.*need a password.*:\n  app\n$", run.Output);
         await using var node = await DirectoryNode.StartAsync(Target);
+        Assert.Equal(ExitCode.Denied, (await RunAsync("", "get shop/k")).Code);
+        Assert.Equal(0, (await RunAsync("r", "auth disable --user root --password-file -")).Code);
         await SourceEtcd.EtcdctlAsync(etcd.Url, "--user", "root:r", "auth", "disable");
         foreach (var role in new[] { "shop", "all", "root" })
             Assert.Equal(await PermissionsAsync(etcd.Client, role), await PermissionsAsync(node.Client, role));
 
         Assert.Equal(0, (await RunAsync("new", "user passwd app")).Code);
-        Assert.Equal(0, (await RunAsync("rr", "user passwd root")).Code);
         await SourceEtcd.EtcdctlAsync(node.Url, "auth", "enable");
         Assert.Equal(0, (await RunAsync("new", "put shop/k v --user app --password-file -")).Code);
         Assert.Equal(ExitCode.Denied, (await RunAsync("new", "put b v --user app --password-file -")).Code);
@@ -222,7 +222,7 @@ public sealed class ImportSpec : IDisposable
     }
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
-    public async Task A_user_who_is_not_root_imports_the_keys_and_is_told_that_users_are_missing()
+    public async Task A_user_who_is_not_root_imports_the_keys_into_a_cluster_that_only_its_operator_can_open()
     {
         using var etcd = await SourceEtcd.StartAsync("--bcrypt-cost", "4");
         string[] commands =
@@ -237,7 +237,14 @@ public sealed class ImportSpec : IDisposable
 
         Assert.True(run.Code == 0, run.Error);
         Assert.Contains("not copied: only a user with the role root", run.Error, StringComparison.Ordinal);
-        Assert.Equal("[]", JsonElement.Parse(run.Output).GetProperty("usersWithoutPassword").GetRawText());
+        Assert.Equal("""["root"]""", JsonElement.Parse(run.Output).GetProperty("usersWithoutPassword").GetRawText());
+        var data = Path.Combine(Target, "a");
+        Assert.Contains($"`recoverkv auth reset-root --data {data}`", run.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await CommandRun.OfAsync(["auth", "reset-root", "--data", data], "new")).Code);
+        await using var node = await DirectoryNode.StartAsync(Target);
+        string[] put = ["put", "k", "v", "--contact", $"127.0.0.1:{node.Settings.Self.Port}"];
+        Assert.Equal(ExitCode.Denied, (await CommandRun.OfAsync(put)).Code);
+        await Poll.UntilAsync(() => CommandRun.OfAsync([.. put, .. Login("root", "new")]), done => done.Code == 0);
     }
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
@@ -260,7 +267,14 @@ public sealed class ImportSpec : IDisposable
         await AssertFailsAsync(3, "whether it requires --cacert", address, "--cacert", $"{tls}/authority.pem");
         await AssertFailsAsync(3, "is not trusted", address, ["--cacert", $"{other}/authority.pem", .. me]);
         await AssertFailsAsync(3, "cannot read from .* certificate", etcd.Url);
-        Assert.Equal(0, (await ImportAsync(address, ["--cacert", $"{tls}/authority.pem", .. me])).Code);
+        me = ["--cacert", $"{tls}/authority.pem", .. me];
+        Assert.Equal(0, (await ImportAsync(address, me)).Code);
+
+        // An import without a password keeps authentication too.
+        Directory.Delete(Target, recursive: true);
+        foreach (var command in new[] { "user add root:r", "user add me:m", "user grant-role me root", "auth enable" })
+            await SourceEtcd.EtcdctlAsync(etcd.Url, [.. me, .. command.Split(' ')]);
+        Assert.Matches("authentication is enabled", (await ImportAsync(address, me)).Output);
     }
 
     [Fact]
