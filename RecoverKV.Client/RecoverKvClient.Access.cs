@@ -12,6 +12,8 @@ public sealed partial class RecoverKvClient
 
     /// <summary>Enables authentication. From then on, each request needs a user whose roles allow it.</summary>
     /// <exception cref="UserManagementException">There is no user <c>root</c> with the role <c>root</c>.</exception>
+    /// <exception cref="InvalidRequestException">This is the default space, and another key space has no
+    /// authentication. Enable it there first.</exception>
     public Task EnableAuthAsync(CancellationToken cancellationToken = default) =>
         ChangeAccessAsync("auth_enable", new(AccessAction.Enable), cancellationToken);
 

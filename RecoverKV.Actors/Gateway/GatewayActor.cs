@@ -27,6 +27,7 @@ internal sealed class GatewayActor(RequestRouter router) : UntypedActor
         {
             case IClientMessage request: router.Route(request, Sender); break;
             case SpaceAdmission.Turn turn: router.Admission.Release(turn); break;
+            case PoolGate.Checked write: router.Resume(write, Sender); break;
             case PeerDisconnected or ClientConnection.Gone: router.Replica?.Forward(message); break;
             case Backlog backlog:
                 if (Sender.Equals(router.Sequencer)) router.Admission.SetBacklog(backlog.IsPresent);

@@ -6,11 +6,19 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Gateway;
 
-/// <summary>Passes the pool its commands, and refuses the membership changes that conflict with it.</summary>
+/// <summary>Passes the pool its commands, and refuses the changes of members and users that conflict with
+/// it.</summary>
 internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem system)
 {
     public const string PlacedByPool =
         "the pool places the replicas of a key space; its administrator can use `recoverkv space move`";
+
+    private const int MaxChecks = 16;
+
+    private int _checks;
+
+    /// <summary>A write that has waited for the key spaces, and why it is refused, if it is.</summary>
+    public sealed record Checked(WriteBatch Batch, RequestRefusal? Refusal);
 
     public void Handle(PoolRequest request, IActorRef sender)
     {
@@ -31,4 +39,37 @@ internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem 
         var isRoot = new AccessRules(NodeAccess.Of(system).State, principal).Check(Requirement.Root, "") is null;
         return isRoot && router.Sequencer is not null ? host.Spaces?.Check(change) : null;
     }
+
+    /// <summary>Whether a message enables authentication, which must not leave other key spaces open.</summary>
+    public bool MustCheck(IClientMessage message) =>
+        host.Spaces is { MayServeSpaces: true } && HasEnable(message) && !NodeAccess.Of(system).State.IsEnabled;
+
+    /// <summary>Passes the other writes of such a batch on. The gateway gets the rest as <see cref="Checked"/>.
+    /// </summary>
+    public void Check(WriteBatch batch, IActorRef sender)
+    {
+        var parts = batch.Requests.ToLookup(IsEnable);
+        if (parts[false].Any()) router.Sequencer!.Tell(batch with { Requests = [.. parts[false]] }, sender);
+        var held = batch with { Requests = [.. parts[true]] };
+        var check = ++_checks <= MaxChecks
+            ? host.Spaces!.CheckAuthAsync(IConnection.PrincipalOf(sender))
+            : Task.FromCanceled<string?>(new CancellationToken(canceled: true));
+        check.PipeTo(
+            router.Gateway, sender, why => new Checked(held, why is null ? null : RequestRefusal.Denied(why)),
+            _ => new Checked(held, RequestRefusal.Busy with { Text = "the key spaces cannot be checked now" }));
+    }
+
+    public void Resume(Checked write, IActorRef sender)
+    {
+        _checks--;
+        if (write.Refusal is null && router.Sequencer is { } sequencer) sequencer.Tell(write.Batch, sender);
+        else sender.Tell(write.Batch.Refusal(write.Refusal ?? RequestRefusal.NotAlive));
+    }
+
+    private static bool IsEnable(WriteRequest request) =>
+        request.Command is ChangeAccess { Action: AccessAction.Enable, LeavesSpacesOpen: false };
+
+    private static bool HasEnable(IClientMessage message) => message is ForwardedWrites writes
+        ? writes.Batches.Any(forwarded => HasEnable(forwarded.Message))
+        : message is WriteBatch batch && batch.Requests.Any(IsEnable);
 }

@@ -63,6 +63,8 @@ internal sealed class RequestRouter
         if (!Admission.TryQueue(request, sender)) Dispatch(request, sender);
     }
 
+    public void Resume(PoolGate.Checked write, IActorRef sender) => _pool.Resume(write, sender);
+
     public void UseSequencer(IActorRef? sequencer)
     {
         Admission.SetBacklog(false);
@@ -84,7 +86,8 @@ internal sealed class RequestRouter
             case Forwarded or ForwardedWrites when IConnection.PrincipalOf(sender) != Principal.Node:
                 sender.Tell(new Unsupported(ClientCodec.ManifestOf(message)));
                 break;
-            case ForwardedWrites all when Sequencer is not null && !IsClosed && Admission.TryPass(all):
+            case ForwardedWrites all when Sequencer is not null && !IsClosed && !_pool.MustCheck(all)
+                && Admission.TryPass(all):
                 Sequencer.Tell(message, sender);
                 break;
             case ForwardedWrites writes:
@@ -96,6 +99,9 @@ internal sealed class RequestRouter
             case var _ when IsClosed && !message.IsServedWhileClosed()
                 && IConnection.PrincipalOf(sender) != Principal.Node:
                 AnswerWithoutReplica(message, sender);
+                break;
+            case WriteBatch batch when Sequencer is not null && _pool.MustCheck(batch):
+                _pool.Check(batch, sender);
                 break;
             case WriteBatch when Sequencer is not null:
                 Sequencer.Tell(message, sender);

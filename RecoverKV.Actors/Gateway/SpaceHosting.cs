@@ -28,6 +28,13 @@ internal interface ISpaceRouter
     /// <summary>The reply to a change of the members that must not go on, or not yet; otherwise null.</summary>
     MembershipReply? Check(MembershipRequest request);
 
+    /// <summary>Whether the pool has spaces that serve, or this node cannot tell yet.</summary>
+    bool MayServeSpaces { get; }
+
+    /// <summary>Why the default space must not enable authentication yet; otherwise null. It asks all nodes, on
+    /// another thread.</summary>
+    Task<string?> CheckAuthAsync(Principal principal);
+
     /// <summary>Decides on a client's connection.</summary>
     SpaceRoute Route(HandshakeRequest request);
 

@@ -105,8 +105,8 @@ internal static class RequestRules
         where T : IClientMessage =>
         For<T>(needs: _ => Requirement.Nothing, servedWhileClosed: _ => true, refusal: null);
 
-    private static WriteAnswer Refuse(WriteRequest write, RequestRefusal why) =>
-        new(write.Session, write.Number, why.Write, 0, [], why.Write == WriteStatus.Busy ? why.Text : null);
+    private static WriteAnswer Refuse(WriteRequest write, RequestRefusal why) => new(
+        write.Session, write.Number, why.Write, 0, [], why.Write == WriteStatus.Busy ? why.Text : why.DenialText);
 
     private static string Describe(MembershipRequest change) => change.Action switch
     {

@@ -4,7 +4,6 @@ using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
@@ -87,20 +86,11 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
         var props = StoreActor.PropsFor(
             () => node.ClientOf(
                 Principal.Named(settings.ActorApi.User), EndpointSystem.ClientOptions with { Space = name },
-                followsNewCluster: name == SpaceName.Default, () => Locate(name)),
+                followsNewCluster: name == SpaceName.Default, () => Spaces!.Locate(name)),
             EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer,
             () => EndpointSystem.ReplicaOf(Host?.Find(space.Id) is { Service: Service.Full } own ? own.Store : null));
         if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
         return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
-    }
-
-    // The same route as for a client at the node's port.
-    private OwnNode.Route Locate(string name)
-    {
-        var isDefault = name == SpaceName.Default;
-        var (_, refusal, redirect) = Spaces!.Route(new HandshakeRequest(Role.Client, Space: isDefault ? "" : name));
-        var replica = isDefault ? node : Host!.Resolve(name) is { } space ? Host.Find(space.Id)?.Store : null;
-        return refusal.Length > 0 ? new(null, refusal, redirect) : new(replica?.Current, Redirect: redirect);
     }
 
     private void StopDeleted()

@@ -74,30 +74,20 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
             HalfClose.ExceptForLocks(WaitingCall.ElsewhereWhenDraining(node, RouteAsync)), endpoint);
         return endpoint;
 
-        Task RouteAsync(HttpContext http) => spaces is not null && Select(http, spaces) is { } space
-            ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
-            : spaces is not null && node.Settings.Pool.IsSpare ? spaces.Calls.ServeDefaultAsync(http, endpoint._api)
+        Task RouteAsync(HttpContext http) => spaces is null ? endpoint._api.ServeAsync(http)
+            : domain == "." && SpaceHostNames.Objection(http, spaces.Host) is { } why
+                ? SpaceCalls.RefuseAsync(http, why)
+            : Select(http, spaces) is { } space ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
+            : node.Settings.Pool.IsSpare ? spaces.Calls.ServeDefaultAsync(http, endpoint._api)
             : endpoint._api.ServeAsync(http);
 
-        string? Select(HttpContext http, KeySpaces pool) => (domain == "." ? null : SpaceOf(http, domain))
+        string? Select(HttpContext http, KeySpaces pool) =>
+            (domain == "." ? null : SpaceHostNames.SpaceOf(http, domain))
             ?? (pool.Host.ForwardsDefault && http.Request.Path != "/metrics" ? Client.SpaceName.Default : null);
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server.DisposeAsync();
-
-    // The authority comes first, because a proxy may use one connection for several names.
-    private static string? SpaceOf(HttpContext http, string domain) =>
-        (LabelBefore(http.Request.Headers.Host, domain)
-            ?? LabelBefore(http.Features.Get<ITlsHandshakeFeature>()?.HostName, domain))
-        is not Client.SpaceName.Default and var space ? space : null;
-
-    // An authority may have a port, or be a list of endpoints.
-    private static string? LabelBefore(string? host, string domain) =>
-        $"{host}.".IndexOf($"{domain}.", StringComparison.OrdinalIgnoreCase) is var end && end > 0
-        || (end = $"{host}".IndexOf($"{domain}:", StringComparison.OrdinalIgnoreCase)) > 0
-            ? host![(host!.LastIndexOf('.', end - 1) + 1)..end].ToLowerInvariant()
-            : null;
 
     // An etcd member exits when it is removed, and only closed connections make its clients use the other endpoints.
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)

@@ -64,6 +64,22 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     public MembershipReply? Check(MembershipRequest request) => _removals.Check(request);
 
     /// <inheritdoc/>
+    public bool MayServeSpaces => !Host.Loaded.IsCompleted || !Host.Catalogue.Current.Spaces.IsEmpty;
+
+    /// <inheritdoc/>
+    public Task<string?> CheckAuthAsync(Principal principal) =>
+        Task.Run(() => new AuthGuard(this, _controller).CheckAsync(principal));
+
+    /// <summary>The route of a client in this process, which is the same as at the node's port.</summary>
+    public OwnNode.Route Locate(string name)
+    {
+        var isDefault = name == SpaceName.Default;
+        var (_, refusal, redirect) = Route(new HandshakeRequest(Role.Client, Space: isDefault ? "" : name));
+        var replica = isDefault ? Host.Default : Host.Resolve(name) is { } space ? Host.Find(space.Id)?.Store : null;
+        return refusal.Length > 0 ? new(null, refusal, redirect) : new(replica?.Current, Redirect: redirect);
+    }
+
+    /// <inheritdoc/>
     public SpaceRoute Route(HandshakeRequest request)
     {
         var name = request.Space;

@@ -16,6 +16,7 @@ internal static class AccessCodec
         writer.String(3, change.Role);
         writer.Bytes(4, change.Hash.Span);
         if (change.Permission is { } permission) Write(writer, 5, permission);
+        writer.Bool(6, change.LeavesSpacesOpen);
     }
 
     internal static ChangeAccess DecodeChange(ReadOnlyMemory<byte> encoded)
@@ -27,6 +28,7 @@ internal static class AccessCodec
             Role = m.String(3),
             Hash = m.Bytes(4),
             Permission = m.Message(5, DecodePermission),
+            LeavesSpacesOpen = m.Bool(6),
         };
     }
 

@@ -99,6 +99,10 @@ internal sealed record ChangeAccess(AccessAction Action) : Command
 
     /// <summary>The permission, if the action has one.</summary>
     public Permission? Permission { get; init; }
+
+    /// <summary>Whether the default space enables authentication even if other key spaces have none. Only the
+    /// sequencer's gateway reads it.</summary>
+    public bool LeavesSpacesOpen { get; init; }
 }
 
 /// <summary>What an <see cref="AccessRequest"/> asks for.</summary>

@@ -17,24 +17,26 @@ internal static class AuthCommands
     private static Command Enable(CommandContext context)
     {
         var force = new Option<bool>("--force") { Description = "Enable it even if that locks you out." };
+        var leavesOpen = Arguments.Flag(
+            "--leave-spaces-open", "Enable it in the default space even if other key spaces have none.");
         var command = context.NewCommand(
             "enable", "Require a user for every request", async (parsed, client, cancellation) =>
             {
                 if (!parsed.GetValue(force)) await LockoutCheck.RunAsync(client, cancellation);
-                await NoteOtherSpacesAsync(context.Terminal, client, cancellation);
+                var enable = new ChangeAccess(AccessAction.Enable) { LeavesSpacesOpen = parsed.GetValue(leavesOpen) };
                 try
                 {
-                    await client.EnableAuthAsync(cancellation);
+                    await client.ExecuteAsync(enable, cancellation);
                 }
                 catch (UserManagementException e) when (e.Reason == UserManagementError.RootRoleMissing)
                 {
                     await client.GrantRoleAsync(Principal.Root, Principal.Root, cancellation);
-                    await client.EnableAuthAsync(cancellation);
+                    await client.ExecuteAsync(enable, cancellation);
                 }
 
                 return PrintState(context.Terminal, parsed, isEnabled: true);
             });
-        return command.With(force);
+        return command.With(force, leavesOpen);
     }
 
     private static Command Disable(CommandContext context) => context.NewCommand(

@@ -139,7 +139,8 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         if (_server is not null) await _server.DisposeAsync();
     }
 
-    private static Task RefuseAsync(HttpContext http, string reason)
+    /// <summary>Ends a call as unavailable, so that its client tries another node.</summary>
+    public static Task RefuseAsync(HttpContext http, string reason)
     {
         var (response, isGrpc) = (http.Response, GrpcRoutes.IsGrpc(http.Request));
         var (status, message) = ($"{(int)StatusCode.Unavailable}", Uri.EscapeDataString(reason));

@@ -77,17 +77,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         if (call.Administrator is null && (!call.NeedsAuth || await client.IsAuthEnabledAsync(cancellation))) return;
         var name = call.Administrator ?? call.Creator ?? throw new SpaceException(
             SpaceError.Invalid, "the pool has authentication enabled, so the space needs an administrator (--admin)");
-        var users = await client.ListUsersAsync(cancellation);
-        foreach (var user in new[] { Principal.Root, name }.Distinct())
-        {
-            var (isNew, hash) = (!users.Contains(user), user == name ? call.Hash : null);
-            var action = isNew ? AccessAction.AddUser : AccessAction.SetPassword;
-            if (isNew || hash is not null)
-                await client.ExecuteAsync(new ChangeAccess(action) { User = user, Hash = hash }, cancellation);
-            await client.GrantRoleAsync(user, Principal.Root, cancellation);
-        }
-
-        await client.EnableAuthAsync(cancellation);
+        await SpaceUsers.EnableAsync(client, name, call.Hash, cancellation);
     }
 
     // Once a space is open, its replicas start as joining nodes, so each must have a view with a roster by then.

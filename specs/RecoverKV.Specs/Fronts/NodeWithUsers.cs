@@ -45,12 +45,12 @@ public sealed class NodeWithUsers : IAsyncLifetime
         await Root.Transaction().Then(new TransactionOperation.Put(Private, "v"u8.ToArray(), Lease)).CommitAsync();
     }
 
-    /// <summary>Adds the user root, and enables authentication.</summary>
+    /// <summary>Adds the user root, and enables authentication in the client's space alone.</summary>
     internal static async Task EnableAsync(RecoverKvClient client)
     {
         await AddUserAsync(client, Principal.Root);
         await client.GrantRoleAsync(Principal.Root, Principal.Root);
-        await client.EnableAuthAsync();
+        await client.ExecuteAsync(new ChangeAccess(AccessAction.Enable) { LeavesSpacesOpen = true }, default);
     }
 
     /// <summary>Adds a user, and a role of the same name that may read and write these ranges.</summary>

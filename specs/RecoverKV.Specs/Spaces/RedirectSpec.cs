@@ -52,7 +52,7 @@ public sealed class RedirectSpec
         Assert.Contains("\"k\"", await SpaceOperationsSpec.CallAsync(console, "default", "keys"));
         await pool.Admin.AddUserAsync("root", "password of root");
         await pool.Admin.GrantRoleAsync("root", "root");
-        await pool.Admin.EnableAuthAsync();
+        Assert.Equal(0, (await pool.RunAsync("auth enable --leave-spaces-open")).Code);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => etcd.PutAsync("k"));
         Assert.Contains("user name is empty", refusal.Message);
         await SpaceOperationsSpec.CallAsync(console, "default", "keys", System.Net.HttpStatusCode.Unauthorized);
