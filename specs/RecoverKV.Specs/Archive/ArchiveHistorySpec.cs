@@ -27,6 +27,8 @@ public sealed class ArchiveHistorySpec : IDisposable
     [InlineData("0.5.0", "team-a", "11 4 3 2")]
     [InlineData("0.6.0", "default", "13 11 4 3 2")]
     [InlineData("0.6.0", "team-a", "11 4 3 2")]
+    [InlineData("0.7.0", "default", "13 11 4 3 2")]
+    [InlineData("0.7.0", "team-a", "11 4 3 2")]
     public async Task The_archive_of_a_release_has_users_and_times(string release, string space, string revisions)
     {
         Extract(release);

@@ -66,6 +66,7 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task A_pool_is_served(string release)
     {
         Copy($"Release/{release}/data.zip", _folder.Path);
@@ -116,6 +117,7 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task A_backup_is_restored(string release)
     {
         var backup = Copy($"Release/{release}/backup.rkv");
@@ -157,6 +159,8 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     [InlineData("Release/0.5.0/pool.zip", null)]
     [InlineData("Release/0.6.0/archive.zip", "Release/0.6.0/archive.keys")]
     [InlineData("Release/0.6.0/pool.zip", null)]
+    [InlineData("Release/0.7.0/archive.zip", "Release/0.7.0/archive.keys")]
+    [InlineData("Release/0.7.0/pool.zip", null)]
     public async Task A_pool_is_restored(string sample, string? keys)
     {
         var (copy, managed) = (Copy(sample), NewPath());

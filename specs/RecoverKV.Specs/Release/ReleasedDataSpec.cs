@@ -28,6 +28,11 @@ namespace RecoverKV.Specs.Release;
 /// 0.6.0 also has stamps. The user app wrote revision 12, and root the others. In <c>revert.zip</c>, 1,025 keys were
 /// deleted and knew was put. A revert was killed after it had saved its plan, and then the key history was compacted.
 /// </para>
+/// <para>
+/// 0.7.0 moved team-b once. In <c>history.zip</c>, one node with <c>history.keep-bytes = 1KiB</c> put the key log six
+/// times, wrote a checkpoint, put it again, and was killed. Its catalogue with appended changes is
+/// <c>Spaces/catalogue-0.7.0</c>.
+/// </para>
 /// </remarks>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ReleasedDataSpec : IDisposable
@@ -52,6 +57,13 @@ public sealed class ReleasedDataSpec : IDisposable
         (9, "\0\u00ff", "\n\0\u00fe"), (10, "visits", "41"), (11, "config/colour", "blue"),
         (12, "service/web2", "10.0.0.8:80"), (13, "config/size", null),
     ];
+
+    // The times of these changes in the default space, for the releases that record them.
+    private static readonly Dictionary<string, (DateTimeOffset Minute, int[] Seconds)> Stamps = new()
+    {
+        ["0.6.0"] = (new(2027, 1, 4, 13, 0, 0, TimeSpan.Zero), [41, 42, 43, 45, 46, 48, 49, 49, 50, 53, 54, 55]),
+        ["0.7.0"] = (new(2027, 1, 8, 22, 24, 0, TimeSpan.Zero), [36, 37, 38, 40, 41, 42, 43, 44, 45, 53, 55, 56]),
+    };
 
     private readonly TemporaryFolder _folder = new();
 
@@ -96,13 +108,14 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.4.0", "05d5b4018e013330")]
     [InlineData("0.5.0", "15db2dfed8755a8f")]
     [InlineData("0.6.0", "bed6ad36c4153c27")]
+    [InlineData("0.7.0", "881a557587c83849")]
     public async Task A_later_backup_also_restores_with_its_users(string release, string digest)
     {
         await using var up = await RestoreAsync(release, digest);
         await using var client = await ConnectAsync(up, Root);
 
         await AssertAccessAsync(up, client, [ReadConfig]);
-        if (release == "0.6.0") await AssertStampsAsync(client, revision: 10);
+        await AssertStampsAsync(client, release, revision: 10);
         await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
     }
 
@@ -111,6 +124,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.4.0", LastOfPool)]
     [InlineData("0.5.0", LastOfLaterPool)]
     [InlineData("0.6.0", LastOfStampedPool)]
+    [InlineData("0.7.0", LastOfStampedPool)]
     public async Task The_data_directories_of_a_pool_also_open_with_their_key_spaces_and_their_observer(
         string release, long last)
     {
@@ -130,7 +144,7 @@ public sealed class ReleasedDataSpec : IDisposable
             [("team-a", 2, 32 << 20, 5000), ("team-b", 1, 16 << 20, 0)],
             spaces.Select(s => (s.Name, s.Replicas.Count, s.Options.QuotaBytes, s.Options.RateLimit)));
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
-        if (release == "0.6.0") await AssertStampsAsync(client, revision: 13);
+        await AssertStampsAsync(client, release, revision: 13);
         await AssertContentsAsync(up, client, 13, leased: ["service/web1", "service/web2"], last: last);
 
         await using var a = await ConnectAsync(up, Root with { Space = "team-a" });
@@ -157,6 +171,8 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.5.0", "team-a", 12, 12)]
     [InlineData("0.6.0", "default", 13, LastOfStampedPool)]
     [InlineData("0.6.0", "team-a", 12, 12)]
+    [InlineData("0.7.0", "default", 13, LastOfStampedPool)]
+    [InlineData("0.7.0", "team-a", 12, 12)]
     public async Task An_encrypted_archive_restores_each_key_space(
         string release, string space, long revision, long last)
     {
@@ -170,7 +186,7 @@ public sealed class ReleasedDataSpec : IDisposable
         await using var client = await ConnectAsync(up, Root);
 
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
-        if ((release, space) is ("0.6.0", "default")) await AssertStampsAsync(client, revision);
+        if (space == "default") await AssertStampsAsync(client, release, revision);
         await AssertContentsAsync(up, client, revision, leased: ["service/web1", "service/web2"], last: last);
     }
 
@@ -196,6 +212,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task A_pool_backup_restores_with_its_key_spaces(string release)
     {
         var backup = await ExtractAsync(release, "pool");
@@ -228,6 +245,21 @@ public sealed class ReleasedDataSpec : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.File("reverts")));
     }
 
+    [Fact]
+    public async Task The_history_files_of_0_7_0_have_the_changes_that_its_memory_lacked()
+    {
+        await ZipFile.ExtractToDirectoryAsync(Sample("0.7.0", "history.zip"), _folder.Path);
+        await using var up = await StartAsync();
+        await using var client = await ConnectAsync(up, new());
+        await Assert.ThrowsAsync<CompactedException>(() => ScanAsync(client, 2));
+
+        var history = await client.GetHistoryAsync(new());
+        await client.RevertAsync(KeyRange.Prefix("log"), RevertTarget.ToRevision(2));
+
+        Assert.Equal([8, 7, 6, 5, 4, 3, 2], history.Entries.Select(entry => entry.Revision));
+        Assert.Equal([("log", "v1" + new string('0', 600))], await ScanAsync(client, 0));
+    }
+
     /// <summary>Waits until no other spec uses the recorded ports, and holds them until disposal.</summary>
     internal static Task<Socket?> ClaimRecordedPortsAsync() => Poll.UntilAsync(
         () => Task.FromResult(Ports.Claim(RecordedPort)), claim => claim is not null, TimeSpan.FromMinutes(5));
@@ -256,7 +288,8 @@ public sealed class ReleasedDataSpec : IDisposable
         var verified = await CommandRun.OfAsync(["verify", backup]);
         Assert.Equal(0, verified.Code);
         Assert.Contains(digest, verified.Output, StringComparison.Ordinal);
-        Assert.Equal(0, (await CommandRun.OfAsync(["restore", backup, _folder.File("data"), "--nodes", "node1"])).Code);
+        string[] restore = ["restore", backup, _folder.File("data"), "--nodes", "node1", "--bump-revision", "0"];
+        Assert.Equal(0, (await CommandRun.OfAsync(restore)).Code);
         return await StartAsync();
     }
 
@@ -289,10 +322,10 @@ public sealed class ReleasedDataSpec : IDisposable
             () => ConnectAsync(up, new() { User = "app", Password = "wrong", Space = space }));
     }
 
-    private static async Task AssertStampsAsync(RecoverKvClient client, long revision)
+    private static async Task AssertStampsAsync(RecoverKvClient client, string release, long revision)
     {
-        var minute = new DateTimeOffset(2027, 1, 4, 13, 0, 0, TimeSpan.Zero);
-        int[] seconds = [41, 42, 43, 45, 46, 48, 49, 49, 50, 53, 54, 55];
+        if (!Stamps.TryGetValue(release, out var stamps)) return;
+        var (minute, seconds) = stamps;
         var expected = History.Where(change => change.Revision <= revision).Zip(seconds, (change, second) =>
             (change.Revision, (DateTimeOffset?)minute.AddSeconds(second), change.Revision == 12 ? "app" : "root"));
 

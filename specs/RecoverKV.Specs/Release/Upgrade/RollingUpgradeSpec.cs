@@ -110,6 +110,10 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     public Task A_pool_of_0_6_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
         UpgradeAndRollBackPoolAsync("0.6.0");
 
+    [EarlierReleaseFact]
+    public Task A_pool_of_0_7_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackPoolAsync("0.7.0");
+
     private async Task UpgradeAndRollBackPoolAsync(string version)
     {
         await StartClusterAsync(version);

@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.Release;
 public sealed class UpgradeUnderFaultsSpec(ITestOutputHelper output)
 {
     [EarlierReleaseFact]
-    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync("0.6.0");
+    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync("0.7.0");
 
     [EarlierReleaseFact]
     public Task So_they_do_from_0_5_0() => RunAsync("0.5.0");
