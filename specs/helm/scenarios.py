@@ -15,6 +15,7 @@ RELEASE_0_7_0 = "09bb9e49"
 PROGRAM_0_7_0 = pathlib.Path(
     os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "recoverkv/release-0.7.0/recoverkv")
 AUTH, ETCD, SPARE = "auth.enabled=true", "etcd.enabled=true", "spareCount=1"
+NO_TLS, NO_AUTH = "insecure.withoutTls=true", "insecure.withoutAuth=true"
 CERT_MANAGER = "tls.certManager.enabled=true,tls.certManager.issuerRef.name=ca"
 
 
@@ -29,10 +30,10 @@ def static(release):
     namespace, name = release.namespace, "a" * 53
     for template in pathlib.Path(CHART, "templates").iterdir():
         assert not re.search(r"\b(lookup|rand[A-Z]\w*|uuidv4|now|gen[A-Z]\w*)\b", template.read_text()), template
-    for values in [], [
+    for values in [NO_TLS], [
             CERT_MANAGER, AUTH, "replicaCount=9", "spareCount=2", ETCD, "etcd.spaceDomain=kv.test",
             "etcd.spacePorts={2400}", "archive.url=s3://b/p,archive.existingSecret=a,archive.roleArn=arn:role"], [
-            "archive.url=s3://b/p,archive.existingSecret=a",
+            "archive.url=s3://b/p,archive.existingSecret=a", NO_AUTH,
             "replicaCount=1", "tls.existingSecret=tls", "sharedSecret.existingSecret=shared", ETCD, "dnsCacheSeconds=0",
             "podAntiAffinity=preferred", "persistence.storageClass=fast", "imagePullSecrets[0].name=pull",
             "nodeSelector.disk=ssd", "tolerations[0].operator=Exists", "priorityClassName=high",
@@ -51,8 +52,15 @@ def static(release):
             ("etcd.spaceDomain=kv.test", "need etcd.enabled"), ("archive.url=s3://b", "needs archive.existingSecret"),
             (f"{CERT_MANAGER},tls.existingSecret=tls", "not both"),
             ("tls.certManager.issuerRef.name=ca", "needs tls.certManager.enabled")]:
-        assert error in run("helm", "template", CHART, "--set", value, fails=True), value
+        assert error in run("helm", "template", CHART, "--set", NO_TLS, "--set", value, fails=True), value
     release.passed("bad values are refused")
+    for value, error in [
+            ("replicaCount=3", "needs TLS and users"), (NO_AUTH, "needs TLS and users"),
+            ("insecure=null", "needs TLS and users"), (CERT_MANAGER, "whether clients need a user"),
+            ("tls.existingSecret=tls,auth.enabled=false", "whether clients need a user"),
+            (f"{CERT_MANAGER},{NO_TLS}", "contradicts"), (f"{CERT_MANAGER},{AUTH},{NO_AUTH}", "not both")]:
+        assert error in run("helm", "template", CHART, "--set", value, fails=True), value
+    release.passed("an open cluster needs an explicit choice")
 
 
 def scaling(release):
@@ -179,7 +187,7 @@ def timeout(release):
 
 
 def plain(release):
-    release.start(dns_cache_seconds=3)
+    release.start(NO_TLS, dns_cache_seconds=3)
     release.helm(1, "--set=config=recoverkv.mistyped = on", "--timeout=10s", fails=True)
     release.values.append(f"--set={SPARE}")
     release.helm(1)
@@ -217,14 +225,45 @@ def upgrade(release):
     release.expect(3, "the chart of 0.7.0 creates a cluster")
     secret = release.shared_secret()
     wait_for("DNS", lambda: all(release.kubelet.dns.is_known_everywhere(pod.address) for pod in release.pods(3)))
+    for options, error in ((), "needs TLS and users"), (("--reuse-values",), "whether clients need a user"):
+        assert error in release.namespace.helm("upgrade", "recoverkv", CHART, f"--set={ETCD}", *options, fails=True)
     with release.rolling_update():
-        release.namespace.helm("upgrade", "recoverkv", CHART, "--reuse-values", *WAIT)
+        release.namespace.helm("upgrade", "recoverkv", CHART, "--reuse-values", f"--set={AUTH}", *WAIT)
     release.expect(3, "the present chart and program take it over")
     assert secret == release.shared_secret() and "0.7.0" not in release.recoverkv("status", "--json")
     release.lose_volumes(0)
     release.expect(3, "a pod that has lost its volume rejoins it")
     release.rollback("1")
     release.expect(3, "a rollback returns to the chart and the program of 0.7.0")
+
+
+def closing(release):
+    def expect_refusal(what, error, *values):
+        first = release.pod(0)
+        assert "recoverkv-scale" in release.helm(1, *(f"--set={value}" for value in values), fails=True)
+        assert logged(error) and first is release.pod(0)
+        release.expect(1, what)
+
+    def logged(text):
+        return any(text in log.read_text() for log in release.namespace.folder.glob("pods/*/log"))
+
+    tls = release.create_certificates()
+    release.start(dns_cache_seconds=3)
+    release.helm(1, f"--set={NO_TLS}")
+    release.expect(1, "a cluster without TLS is an explicit choice")
+    assert "needs TLS and users" in release.helm(1, fails=True)
+    expect_refusal("an upgrade does not switch TLS on", "cannot switch it on", tls, AUTH)
+    release.uninstall()
+    release.helm(1, f"--set={tls},{AUTH}")
+    release.expect(1, "a new installation on the same volumes does, with users")
+    expect_refusal("an upgrade does not switch TLS off", "cannot switch it off", NO_TLS)
+
+    release.recoverkv("auth", "disable")
+    assert "recoverkv-wait" in release.helm(1, f"--set={tls},{AUTH}", "--timeout=45s", fails=True)
+    assert logged("authentication is disabled")
+    release.recoverkv("auth", "enable")
+    release.helm(1, f"--set={tls},{AUTH}")
+    release.expect(1, "with auth.enabled, an upgrade succeeds only while authentication is enabled")
 
 
 def pool(release):
@@ -265,4 +304,4 @@ def renewal(release):
 
 # The longest come first.
 SCENARIOS = {scenario.__name__: scenario for scenario in (
-    upgrade, gitops, archive, repair, scaling, timeout, plain, renewal, template, pool, static)}
+    upgrade, gitops, archive, repair, scaling, timeout, plain, renewal, closing, template, pool, static)}

@@ -30,7 +30,14 @@ listenHost: 0.0.0.0
 # The longest time for which the cluster's DNS serves an old answer. A new pod is not ready before it has passed.
 dnsCacheSeconds: 30
 
-# Without existingSecret or certManager there is no TLS: whoever can reach the pods can read and write all keys.
+# The chart needs TLS and auth.enabled, or one of these choices.
+insecure:
+  # No TLS and no users: whoever can reach the pods can read and write all keys.
+  withoutTls: false
+  # TLS, but the chart does not enable authentication. Until you do, every client that TLS admits may do everything.
+  withoutAuth: false
+
+# Set existingSecret or certManager. An upgrade cannot switch TLS on or off.
 tls:
   # A Secret with files from `recoverkv certs`: authority.pem, admin.pem, admin.key, and nodeN.pem and nodeN.key for
   # each pod, from node0. A spare needs spareN.pem and spareN.key, for the host
@@ -50,8 +57,8 @@ tls:
   clientCertificates: required
 
 auth:
-  # Enable authentication, with the certificate "admin" as a user with the role root. It needs TLS, and has no effect on
-  # a cluster that has ever had users or roles.
+  # Enable authentication, with the certificate "admin" as a user with the role root. It needs TLS. In a cluster that
+  # has had users or roles, enable it yourself: an installation or upgrade fails while it is disabled.
   enabled: false
 
 sharedSecret:

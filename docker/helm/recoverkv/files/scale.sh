@@ -17,6 +17,10 @@ if ! list=$(recoverkv member list --timeout 20); then
   stateful_set=$(get_stateful_set)
   pods=$(printf %s "$stateful_set" | grep -o '"replicas":[0-9]*' | head -n 1 | cut -d: -f2)
   if is_any_pod_ready; then
+    # Nodes with and without TLS cannot reach each other, so a rolling update would stop at its first pod.
+    case $stateful_set in *'"name":"RECOVERKV_CACERT"'*) running=on ;; *) running=off ;; esac
+    [ "$TLS" = $running ] || fail "TLS is $running in the running cluster, and an upgrade cannot switch it $TLS." \
+      "Correct the values, or uninstall the release, which keeps its volumes, and install it again."
     [ "$REPLICAS" -ge "$pods" ] || fail "cannot scale down, because this job cannot reach the pods that are ready"
   elif [ "$(field currentRevision "$stateful_set")" != "$(field updateRevision "$stateful_set")" ]; then
     # The last change has not finished, and this one may undo it. Kubernetes begins with the last pod, and only if it

@@ -47,6 +47,10 @@ spec:
               value: {{ $values.replicaCount | quote }}
             - name: SPARES
               value: {{ $values.spareCount | default 0 | quote }}
+            - name: TLS
+              value: {{ $tls | default "off" | quote }}
+            - name: AUTH
+              value: {{ if ($values.auth).enabled }}"on"{{ else }}""{{ end }}
             {{- if .api }}
             {{- include "recoverkv.apiVariables" .root | nindent 12 }}
             {{- end }}

@@ -1,14 +1,32 @@
-{{/* Not empty if the nodes use TLS. `--reuse-values` lacks the values that are newer than the release. */}}
+{{/*
+Not empty if the nodes use TLS. It fails unless the values close the cluster, or say that it is to be open.
+`--reuse-values` lacks the values that are newer than the release, and repeats that release's defaults, so a false
+auth.enabled is no choice.
+*/}}
 {{- define "recoverkv.tls" -}}
 {{- $certManager := (.Values.tls.certManager).enabled -}}
+{{- $auth := (.Values.auth).enabled -}}
+{{- $insecure := .Values.insecure | default dict -}}
 {{- if and $certManager .Values.tls.existingSecret -}}
 {{- fail "set either tls.existingSecret or tls.certManager.enabled, not both" -}}
 {{- else if and (.Values.tls.certManager).issuerRef (not $certManager) -}}
 {{- fail "tls.certManager.issuerRef needs tls.certManager.enabled" -}}
 {{- else if or $certManager .Values.tls.existingSecret -}}
+{{- if $insecure.withoutTls -}}
+{{- fail "insecure.withoutTls contradicts tls.existingSecret and tls.certManager.enabled" -}}
+{{- else if and $auth $insecure.withoutAuth -}}
+{{- fail "set either auth.enabled or insecure.withoutAuth, not both" -}}
+{{- else if not (or $auth $insecure.withoutAuth) -}}
+{{- fail (print "choose whether clients need a user: set auth.enabled=true, or insecure.withoutAuth=true to leave "
+  "authentication as it is. In a running cluster, give every client its user before auth.enabled") -}}
+{{- end -}}
 on
-{{- else if (.Values.auth).enabled -}}
+{{- else if $auth -}}
 {{- fail "auth.enabled needs TLS: set tls.existingSecret or tls.certManager.enabled" -}}
+{{- else if not $insecure.withoutTls -}}
+{{- fail (print "the cluster needs TLS and users: set tls.existingSecret or tls.certManager.enabled, and auth.enabled. "
+  "To let everybody who can reach the pods read and write all keys, set insecure.withoutTls=true. In an upgrade, "
+  "pass the release's values again, or use --reuse-values") -}}
 {{- end -}}
 {{- end }}
 

@@ -1,7 +1,7 @@
 {{- if not (.Values.archive).restoring }}
 {{- /* Argo CD runs the hooks of installations and upgrades at every sync, so each is safe to repeat. */}}
 {{- $hooks := "post-install,post-upgrade,post-rollback" }}
-{{- $script := "until recoverkv member list; do sleep 1; done" }}
+{{- $script := .Files.Get "files/wait.sh" }}
 {{ include "recoverkv.job" (dict "root" . "name" "wait" "hooks" $hooks "weight" 0 "script" $script) }}
 ---
 {{- /* The account is a hook too, because the job may run before any other resource of this chart exists. */}}
