@@ -1,11 +1,12 @@
 # A three-node cluster with one volume per node. Run these commands from the root of the repository:
 #   export RECOVERKV_SECRET=$(openssl rand -hex 16)    # authenticates the nodes; keep it for later starts
+#   export RECOVERKV_TLS=off    # every user of this machine and every container in the network can access all keys
 #   docker compose -f docker/compose.yaml up -d --build --wait
 #   docker compose -f docker/compose.yaml exec node1 recoverkv status
 #   docker compose -f docker/compose.yaml exec node1 curl -s 127.0.0.1:14061/status
 # Clients must run inside the Compose network, because the nodes are reachable only at the addresses in node.conf.
 # For TLS, mount the files from `recoverkv certs`, chown each node's key to the image's user (APP_UID, 1654), and set
-# recoverkv.tls in node.conf. The root file system can be read-only.
+# the files and auth.initial-root in node.conf, and RECOVERKV_TLS=on. The root file system can be read-only.
 name: recoverkv
 
 x-node: &node
@@ -21,6 +22,7 @@ x-node: &node
   environment:
     RECOVERKV_CONTACT: node1:4051,node2:4051,node3:4051
     RECOVERKV_SECRET: ${RECOVERKV_SECRET:?set it to a random secret of at least 16 characters}
+    RECOVERKV_TLS: ${RECOVERKV_TLS:?set it to on, with certificates, or to off, which opens all keys to this machine}
 
 # A container is healthy while its node is ready (/readyz), so `up --wait` returns when the cluster serves requests.
 x-health: &health

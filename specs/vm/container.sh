@@ -27,7 +27,7 @@ build() {
 
 start() {
   on 1 "podman run -d --name kv --hostname node1 --read-only --read-only-tmpfs=false --cap-drop all --memory 1g \
-    -v data:/data -p 4051:4051 recoverkv node --config /etc/recoverkv/node.conf \
+    -v data:/data -p 4051:4051 -e RECOVERKV_TLS=off recoverkv node --config /etc/recoverkv/node.conf \
     --name node1 --set 'recoverkv.members=[\"node1@10.0.0.1:4051\"]'"
   wait_for health_is healthy
 }

@@ -106,8 +106,11 @@ public sealed class NodeConfigSpec : IDisposable
     {
         var file = Path.Combine(Root(AppContext.BaseDirectory), "docker", "node.conf");
         var failure = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, ["recoverkv.node=node3"]));
+        Assert.Contains("recoverkv.tls.mode", failure.Message, StringComparison.Ordinal);
+        string[] plain = ["recoverkv.node=node3", "recoverkv.tls.mode=off"];
+        failure = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, plain));
         Assert.Contains("recoverkv.secret: expected 16 to 1024", failure.Message, StringComparison.Ordinal);
-        var settings = NodeConfig.Load(file, ["recoverkv.node=node3", "recoverkv.secret=0123456789abcdef"]);
+        var settings = NodeConfig.Load(file, [.. plain, "recoverkv.secret=0123456789abcdef"]);
         Assert.Equal(("node3", 4051), (settings.Self.Host, settings.Self.Port));
         Assert.Equal("0.0.0.0", settings.BindHost);
         Assert.Equal(Path.GetFullPath("/data"), settings.Data);

@@ -43,7 +43,7 @@ public sealed class ShippedConfigurationsSpec
         var (files, grpc) = Clusters[name];
         await using var nodes = new RunningNodes();
         var certificates = CertificateFolder.Open(nodes.Folder.File("certs"));
-        certificates.MakeClient("app", days: 30);
+        foreach (var user in (string[])["admin", "app"]) certificates.MakeClient(user, days: 30);
         var ports = Array.ConvertAll(files, _ => Ports.Next());
         var members = string.Join(", ", ports.Select((port, i) => $"\"node{i + 1}@127.0.0.1:{port}\""));
         NodeSettings settings = null!;
@@ -60,6 +60,7 @@ public sealed class ShippedConfigurationsSpec
             ];
             // The other files name their node themselves.
             if (name is not ("single" or "local")) changes.Add($"node={node}");
+            if (file == Docker) changes.Add("tls.mode=off");
             if (grpc) changes.Add("grpc.enabled=on");
             settings = NodeConfig.Load(InRepository(file), [.. changes.Select(c => $"recoverkv.{c}")]);
             // As a node's own file, the reference sets `lease`, which turns the quick fail-over off.
@@ -71,10 +72,17 @@ public sealed class ShippedConfigurationsSpec
         }
 
         await using var client = await RunningNodes.ConnectAsync(
-            ports, settings.Tls.On ? certificates.ClientOptions("app") : null);
+            ports, settings.Tls.On ? certificates.ClientOptions("admin") : null);
         await client.PutAsync("key", "value");
         await RunningNodes.UntilAsync(client, n => n.Mode == NodeMode.Alive);
         Assert.Equal("value", (await client.GetAsync("key")).Text);
+        if (name == "package")
+        {
+            await using var app = await RunningNodes.ConnectAsync(ports, certificates.ClientOptions("app"));
+            await Assert.ThrowsAnyAsync<RecoverKV.Client.NotDoneException>(() => app.GetAsync("key"));
+            Assert.True(await client.IsAuthEnabledAsync());
+        }
+
         if (!grpc) return;
         using var original = new OriginalClient(settings.Grpc.Port);
         Assert.Equal(Answer.Ok(0), await original.InitAsync("localhost:50051", "localhost:50052", "localhost:50053"));
@@ -88,7 +96,10 @@ public sealed class ShippedConfigurationsSpec
     public async Task The_gRPC_endpoint_of_the_container_takes_all_interfaces(string? change, string address)
     {
         string[] changes =
-            ["recoverkv.node=node1", $"recoverkv.secret={Neighbours.Secret}", "recoverkv.grpc.enabled=on"];
+        [
+            "recoverkv.node=node1", "recoverkv.tls.mode=off", $"recoverkv.secret={Neighbours.Secret}",
+            "recoverkv.grpc.enabled=on",
+        ];
         var settings = NodeConfig.Load(InRepository(Docker), change is null ? changes : [.. changes, change]);
         var options = NodeEndpoint.OptionsOf(settings, _ => { });
         Assert.Equal([IPAddress.Parse(address)], await ListenAddresses.OfAsync(options.Host, options.Resolver));

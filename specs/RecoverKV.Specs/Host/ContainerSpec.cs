@@ -92,7 +92,7 @@ public sealed class ContainerSpec
         {
             var http = NodeConfig.Load(
                 Path.Combine(Repository.Root, "docker", "node.conf"),
-                ["recoverkv.node=node1", $"recoverkv.secret={Neighbours.Secret}"]).Http;
+                ["recoverkv.node=node1", "recoverkv.tls.mode=off", $"recoverkv.secret={Neighbours.Secret}"]).Http;
             Assert.Equal((true, expected, ConsoleAccess.Off), (http.Enabled, http.Host, http.Console));
         }
         finally
