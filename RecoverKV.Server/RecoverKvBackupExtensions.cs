@@ -3,6 +3,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Server;
+using RecoverKV.Server.Backups;
 using RecoverKV.Server.Common;
 
 namespace RecoverKV.Client;
@@ -18,7 +19,8 @@ public static class RecoverKvBackupExtensions
     /// <param name="path">The file to create, in an existing directory.</param>
     /// <param name="cancellationToken">Cancels the backup, which as a whole has no deadline.</param>
     /// <returns>The revision of the backup.</returns>
-    /// <exception cref="IOException">The file exists, or cannot be written.</exception>
+    /// <exception cref="IOException">The file exists, or cannot be written. Or it was written, but the pool has other
+    /// key spaces and the client names none; <c>Space=default</c> asks for the default space alone.</exception>
     /// <exception cref="NotDoneException">The cluster is unavailable, or the user may not take backups.</exception>
     /// <exception cref="NotSupportedException">The client is another implementation of the interface, or the process
     /// uses an unsuitable SQLite library.</exception>
@@ -44,7 +46,12 @@ public static class RecoverKvBackupExtensions
             SqliteLibrary.Check();
             BackupWriter.RemoveAbandoned(path);
             var parts = StateParts.ReadAsync(connected, null, cancellation);
-            return (await BackupWriter.SaveAsync(path, file => BackupWriter.WriteAsync(parts, file))).Totals.Revision;
+            var info = await BackupWriter.SaveAsync(path, file => BackupWriter.WriteAsync(parts, file));
+            return await OtherSpaces.FindAsync(connected, path, info, cancellation) is [_, ..] others
+                ? throw new IOException(
+                    $"{path} has the default space, and lacks the key spaces {string.Join(", ", others)}. Back up each "
+                    + "with a client that names it, and the default space with Space=default.")
+                : info.Totals.Revision;
         }
         catch (NodeFailedException e)
         {

@@ -602,6 +602,9 @@ internal static class HelpTopics
             The backup is a point-in-time snapshot that contains every write acknowledged before the command started.
             The cluster keeps serving requests. FILE appears only once it is complete. See also `verify` and `restore`.
 
+            It has one key space. If the pool has others and --space is not given, the command writes the default
+            space, names the others, and exits with code 1. `pool backup` saves all.
+
             With - as FILE, the backup passes through $TMPDIR to standard output: `recoverkv backup - | gzip`.
             """,
             "recoverkv backup monday.rkv",
@@ -646,10 +649,10 @@ internal static class HelpTopics
         "archive verify" => new(
             """
             Loads a snapshot into memory, replays the log after it, and compares the digests that the cluster recorded.
-            It names each bad object and each hole, and the exit code is then 3.
+            It names each bad object and each hole, and the exit code is then 3. Without --space, it verifies all spaces.
             """,
             "recoverkv archive verify s3://backups/kv --key-file archive.keys",
-            "recoverkv archive verify s3://backups/kv --all-spaces"),
+            "recoverkv archive verify s3://backups/kv --space team-a"),
         "archive keygen" => new(
             """
             The first key of the file encrypts, and the others still decrypt. Give all nodes the same file, as
@@ -681,7 +684,7 @@ internal static class HelpTopics
             """
             `etcdutl snapshot restore` makes an etcd of the file, with the same keys, revisions, key history, leases,
             users and roles. Whatever cannot carry over is listed as a warning. Stop the writers first: later writes
-            are not in the file.
+            are not in the file. Without --space, it exits with code 1 if the pool has further key spaces.
 
             etcd cannot check passwords that were set in RecoverKV, but authentication stays enabled. Use
             --root-password-file, and then set the other passwords with `etcdctl user passwd`.

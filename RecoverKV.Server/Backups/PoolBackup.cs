@@ -77,5 +77,6 @@ internal sealed class PoolBackup(string directory, RevisionBump bump = default) 
             .Select(file => DeviceNames.Unescape(Path.GetFileNameWithoutExtension(file)))
             .Where(SpaceName.IsValid).Except([SpaceName.Default, .. spaces.Open.Select(space => space.Name)])
             .Select(name => new SpaceFailure(name, $"the catalogue in {FileOf(SpaceName.Default)} does not list it")),
+        .. OrphanMarks.Read(directory),
     ];
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Client;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive;
@@ -77,7 +78,8 @@ internal static class ArchiveCommands
     private static Command Verify(Terminal terminal)
     {
         var (url, all) = (Url(), Arguments.Flag("--all", "Replay from every snapshot, not only from the newest."));
-        var allSpaces = Arguments.Flag("--all-spaces", "Verify every key space that `pool restore` would read.");
+        var allSpaces = Arguments.Flag(
+            "--all-spaces", "Verify every key space that `pool restore` would read. The default without --space.");
         var command = new Command("verify", "Replay an archive and compare its digests")
         {
             url, all, allSpaces, JsonOutput.NewOption(),
@@ -85,12 +87,12 @@ internal static class ArchiveCommands
         var options = new ArchiveOptions(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var isPool = parsed.GetValue(allSpaces);
-            if (isPool) SpaceOption.Refuse(parsed, "--all-spaces does not apply to a single key space");
+            var isAskedFor = parsed.GetValue(allSpaces);
+            if (isAskedFor) SpaceOption.Refuse(parsed, "--all-spaces does not apply to a single key space");
             using var progress = new StepProgress(terminal);
             return await options.UseAsync(parsed, parsed.GetRequiredValue(url), async (archive, coverage) =>
             {
-                if (isPool)
+                if (isAskedFor || SpaceOption.Read(parsed) is null)
                 {
                     var failures = await PoolArchiveCheck.RunAsync(
                         archive, coverage, parsed.GetValue(all), progress, Print, cancellation);
@@ -107,7 +109,8 @@ internal static class ArchiveCommands
                 void Print(string? space, Point start, Replay replay)
                 {
                     progress.Clear();
-                    BackupText.Print(terminal, parsed, coverage, space, start, replay);
+                    var label = space == SpaceName.Default && !isAskedFor ? null : space;
+                    BackupText.Print(terminal, parsed, coverage, label, start, replay);
                 }
             }, cancellation);
         });

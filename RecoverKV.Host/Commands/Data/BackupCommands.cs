@@ -35,13 +35,19 @@ internal static class BackupCommands
             async (parsed, client, cancellation) =>
             {
                 var (terminal, name) = (context.Terminal, parsed.GetRequiredValue(file));
-                Task<BackupInfo> Create(string path) =>
-                    CreateAsync(terminal, client, parsed.GetValue(node), path, cancellation);
+                List<string> others = [];
+                async Task<BackupInfo> Create(string path)
+                {
+                    var info = await CreateAsync(terminal, client, parsed.GetValue(node), path, cancellation);
+                    others.AddRange(await OtherSpaces.FindAsync(client, path, info, cancellation));
+                    return info;
+                }
+
                 try
                 {
-                    if (DumpRun.IsStandardOutput(name)) await ToOutputAsync(terminal, parsed, Create);
-                    else await ToFileAsync(terminal, parsed, Path.GetFullPath(name), Create);
-                    return ExitCode.Done;
+                    if (DumpRun.IsStandardOutput(name)) await ToOutputAsync(terminal, parsed, Create, others);
+                    else await ToFileAsync(terminal, parsed, Path.GetFullPath(name), Create, others);
+                    return BackupText.ReportOthers(terminal, others, "use `pool backup`, or name a space with --space");
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
@@ -86,9 +92,11 @@ internal static class BackupCommands
             await BackupStreams.ReadAsync(terminal, name, null, (path, given) =>
             {
                 var info = Backup.Verify(path);
+                var others = OtherSpaces.RecordedIn(path, info);
                 JsonOutput.Print(
                     terminal, parsed, $"{(name == "-" ? "standard input" : name)}: {Describe(info)}",
-                    json => WriteFile(json, name, given.Length, info));
+                    json => WriteFile(json, name, given.Length, info, others));
+                if (others.Count > 0) terminal.Error.WriteLine($"{Failures.Prefix}note: {BackupText.Lacks(others)}");
             }, cancellation);
             return ExitCode.Done;
         });
@@ -176,11 +184,13 @@ internal static class BackupCommands
         json.WriteEndObject();
     }
 
-    public static void WriteFile(Utf8JsonWriter json, string file, long bytes, BackupInfo info)
+    public static void WriteFile(
+        Utf8JsonWriter json, string file, long bytes, BackupInfo info, List<string>? others = null)
     {
         json.WriteString("file", file);
         json.WriteNumber("bytes", bytes);
         WriteContents(json, info);
+        if (others is [_, ..]) json.WriteStrings("otherSpaces", others);
     }
 
     private static void WriteContents(Utf8JsonWriter json, BackupInfo info)
@@ -195,7 +205,7 @@ internal static class BackupCommands
     }
 
     private static async Task ToFileAsync(
-        Terminal terminal, ParseResult parsed, string name, Func<string, Task<BackupInfo>> create)
+        Terminal terminal, ParseResult parsed, string name, Func<string, Task<BackupInfo>> create, List<string> others)
     {
         if (File.Exists(name) || Directory.Exists(name))
             throw new UsageException($"{name} already exists; choose another name or remove it");
@@ -203,12 +213,13 @@ internal static class BackupCommands
         var info = await BackupWriter.SaveAsync(name, create);
         var bytes = new FileInfo(name).Length;
         JsonOutput.Print(
-            terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes", json => WriteFile(json, name, bytes, info));
+            terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes",
+            json => WriteFile(json, name, bytes, info, others));
     }
 
     // Standard output has only the backup, so the result goes to standard error.
     private static async Task ToOutputAsync(
-        Terminal terminal, ParseResult parsed, Func<string, Task<BackupInfo>> create)
+        Terminal terminal, ParseResult parsed, Func<string, Task<BackupInfo>> create, List<string> others)
     {
         var (info, bytes) = await BackupStreams.WriteAsync(terminal, create);
         if (!JsonOutput.IsRequested(parsed))
@@ -218,7 +229,7 @@ internal static class BackupCommands
         }
 
         var line = new ArrayBufferWriter<byte>();
-        JsonOutput.Write(line, json => WriteFile(json, "-", bytes, info));
+        JsonOutput.Write(line, json => WriteFile(json, "-", bytes, info, others));
         terminal.Error.Write(Encoding.UTF8.GetString(line.WrittenSpan));
     }
 

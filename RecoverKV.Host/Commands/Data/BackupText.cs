@@ -50,6 +50,17 @@ internal static class BackupText
         });
     }
 
+    public static string Lacks(List<string> others) =>
+        $"the file has the default space, and lacks the key spaces {string.Join(", ", others)}";
+
+    /// <summary>Ends a command that has written one space although none was named, and returns its exit code.</summary>
+    public static int ReportOthers(Terminal terminal, List<string> others, string remedy)
+    {
+        if (others.Count == 0) return ExitCode.Done;
+        terminal.Error.WriteLine($"{Failures.Prefix}{Lacks(others)}; {remedy}");
+        return ExitCode.Negative;
+    }
+
     /// <summary>Ends a verification, and returns its exit code.</summary>
     public static int ReportUnverified(Terminal terminal, ParseResult parsed, List<SpaceFailure> failures) =>
         ReportFailures(terminal, parsed, failures, "not verified:") ? ExitCode.NotDone : ExitCode.Done;

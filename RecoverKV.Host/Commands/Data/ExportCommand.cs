@@ -4,6 +4,7 @@ using System.Text;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Backups;
 using RecoverKV.Server.Etcd.Snapshots;
 
@@ -38,7 +39,10 @@ internal sealed class ExportCommand
     }
 
     // Gets the path for a temporary backup, and returns the backup that is to be exported.
-    private delegate Task<(string Path, BackupInfo Info)> Source(string temporary, CancellationToken cancellation);
+    private delegate Task<Input> Source(string temporary, CancellationToken cancellation);
+
+    // Others are the key spaces that are left out although none was named.
+    private sealed record Input(string Path, BackupInfo Info, List<string> Others);
 
     private sealed record Plan(ParseResult Parsed, string Target, string? RootPassword);
 
@@ -62,24 +66,31 @@ internal sealed class ExportCommand
     {
         _point.RefuseAll(parsed, "--from");
         var plan = PlanOf(parsed);
-        return (client, cancellation) => RunAsync(
-            plan, async (path, end) => (path, await BackupCommands.CreateAsync(_terminal, client, null, path, end)),
-            cancellation);
+        return (client, cancellation) => RunAsync(plan, async (path, end) =>
+        {
+            var info = await BackupCommands.CreateAsync(_terminal, client, null, path, end);
+            return new Input(path, info, await OtherSpaces.FindAsync(client, path, info, end));
+        }, cancellation);
     }
 
-    private async Task<(string, BackupInfo)> FromSourceAsync(
+    private async Task<Input> FromSourceAsync(
         ParseResult parsed, string source, string temporary, CancellationToken cancellation)
     {
-        if (new PoolBackup(source) is { Exists: true } pool)
-            source = pool.FileOf(SpaceOption.Read(parsed) ?? SpaceName.Default);
+        var (pool, space) = (new PoolBackup(source), SpaceOption.Read(parsed));
+        if (pool.Exists)
+            source = pool.FileOf(space ?? SpaceName.Default);
         else if (RestoreCommand.IsArchive(source))
-            return (temporary, await FromArchiveAsync(parsed, source, temporary, cancellation));
+            return OfPool(temporary, await FromArchiveAsync(parsed, source, temporary, cancellation));
         else if (parsed.GetResult(SpaceOption.Name) is not null)
             throw new UsageException($"--space does not apply, because {source} has only one key space");
 
         _point.RefuseAll(parsed, $"an archive, but {source} is a file");
-        return await BackupStreams.VerifyAsync(
+        var (file, backup) = await BackupStreams.VerifyAsync(
             _terminal, source, Path.GetDirectoryName(temporary), temporary, cancellation);
+        return pool.Exists ? OfPool(file, backup) : new Input(file, backup, []);
+
+        Input OfPool(string path, BackupInfo info) =>
+            new(path, info, space is null ? OtherSpaces.RecordedIn(path, info) : []);
     }
 
     private async Task<BackupInfo> FromArchiveAsync(
@@ -95,10 +106,10 @@ internal sealed class ExportCommand
         InterruptSource.RunAsync("the export failed", async ended =>
         {
             using var scratch = new ScratchDirectory(Path.GetDirectoryName(plan.Target));
-            var (backup, info) = await read(scratch.File("backup.rkv"), ended);
+            var (backup, info, others) = await read(scratch.File("backup.rkv"), ended);
             var export = BackupCommands.Run(() => Write(plan, backup, info, scratch.File("snapshot.db"), ended));
-            Print(plan, info.Totals, export);
-            return ExitCode.Done;
+            Print(plan, info.Totals, export, others);
+            return BackupText.ReportOthers(_terminal, others, "export each with --space");
         }, cancellation);
 
     private EtcdExport Write(Plan plan, string backup, BackupInfo info, string partial, CancellationToken cancellation)
@@ -116,7 +127,7 @@ internal sealed class ExportCommand
         return export;
     }
 
-    private void Print(Plan plan, StateTotals totals, EtcdExport export)
+    private void Print(Plan plan, StateTotals totals, EtcdExport export, List<string> others)
     {
         var bytes = new FileInfo(plan.Target).Length;
         JsonOutput.Print(
@@ -131,6 +142,7 @@ internal sealed class ExportCommand
                 json.WriteNumber("leases", totals.Leases);
                 json.WriteNumber("revision", totals.Revision);
                 json.WriteStrings("warnings", export.Warnings);
+                if (others.Count > 0) json.WriteStrings("otherSpaces", others);
             });
     }
 }

@@ -39,14 +39,16 @@ internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, R
     {
         var listed = await client.ListSpacesAsync(cancellation);
         DurableFiles.CreateDirectory(directory);
+        var orphans = listed.Where(space => space.IsOrphaned).Select(space => space.Name).Distinct().ToList();
+        BackupCommands.Run(() => orphans.ForEach(name => OrphanMarks.Write(directory, name)));
         await BackupWriter.SaveAsync(
             _backup.FileOf(SpaceName.Default),
             path => BackupCommands.CreateAsync(terminal, client, null, path, cancellation));
         var (root, spaces) = BackupCommands.Run(_backup.VerifyDefault);
         BackupText.Print(terminal, parsed, SpaceName.Default, root);
 
-        var failures = new ConcurrentQueue<SpaceFailure>(listed.Where(space => space.IsOrphaned)
-            .Select(space => new SpaceFailure(space.Name, "it has orphaned replicas; see `recoverkv pool adopt`")));
+        var failures = new ConcurrentQueue<SpaceFailure>(
+            orphans.Select(name => new SpaceFailure(name, "it has orphaned replicas; see `recoverkv pool adopt`")));
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation };
         await Parallel.ForEachAsync(spaces.Open, parallel, async (space, token) =>
         {

@@ -96,7 +96,7 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
         using var copy = new ChaosNode(live.Number, Path.Combine(folder, "copy"), _cluster.Network, _cluster.Preloads);
         copy.PortOffset = -1000;
         _cluster.Configure(copy, $"members = [\"{copy.Name}@{copy.Address}\"]");
-        await pool.RunAsync(["backup", Backup]);
+        await pool.RunAsync(["backup", Backup, "--space", "default"]);
         await RestoreAsync([copy]);
         await AwaitLedgerAsync();
         live.Pause();
@@ -125,7 +125,7 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
 
     private async Task RestoreDefaultAsync()
     {
-        await pool.RunAsync(["backup", Backup]);
+        await pool.RunAsync(["backup", Backup, "--space", "default"]);
         await Task.WhenAll(root.DivergeAsync(), ledger.CheckAsync());
         await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
         await RestoreAsync([.. Members]);
@@ -142,7 +142,7 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
 
     private async Task UndoMistakesAsync()
     {
-        await pool.RunAsync(["backup", Backup]);
+        await pool.RunAsync(["backup", Backup, "--space", "default"]);
         await pool.RunAsync(["space", "delete", ledger.Name, "--confirm", ledger.Name]);
         await pool.RunAsync(["space", "undo", ledger.Name]);
         await ledger.CheckAsync();

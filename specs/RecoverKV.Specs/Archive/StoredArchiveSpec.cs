@@ -158,7 +158,6 @@ public sealed class StoredArchiveSpec : IDisposable
 
     [Theory]
     [InlineData("archive list URL")]
-    [InlineData("archive verify URL --all")]
     [InlineData("restore URL DIR")]
     public async Task A_command_names_the_key_spaces_that_it_does_not_cover(string line)
     {

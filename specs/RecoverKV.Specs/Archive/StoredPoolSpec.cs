@@ -64,6 +64,19 @@ public sealed class StoredPoolSpec : IDisposable
         Assert.Equal(["default", "team-b"], NamesIn(run.Output));
         Assert.Single(Directory.GetDirectories(_folder.File("DIR", "node1", "spaces")));
         Fails(3, problem, await RunAsync("archive verify URL --all-spaces"));
+        Fails(3, problem, await RunAsync("archive verify URL"));
+    }
+
+    [Fact]
+    public async Task Verify_covers_all_spaces_unless_one_is_named()
+    {
+        Assert.Equal(["default", "team-a", "team-b"], NamesIn(Succeeds(await RunAsync("archive verify URL"))));
+
+        var one = await RunAsync("archive verify URL --space default");
+
+        Assert.Equal(["default"], NamesIn(Succeeds(one)));
+        Assert.Contains("\"otherSpaces\":[\"old\",\"team-a\",\"team-b\"]", one.Output);
+        Assert.Contains("only the key space default. The archive also has old, team-a, team-b;", one.Error);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class RestoredPoolSpec : IDisposable
         await using var pool = await TestPool.StartAsync(1, 1, $"archive {{ url = \"{url}\", encryption = off }}");
         var tenants = await Tenants.CreateAsync(pool, "a:node1", "b:node2");
         var original = (await pool.Admin.GetSpaceAsync("a")).Cluster;
-        await tenants.RunAsync($"backup {Backup}");
+        await tenants.RunAsync($"backup {Backup} --space default");
         await Task.WhenAll(pool.Nodes.Select(node => node.KillAsync()));
 
         await RestoreAsync(pool, "node1");
@@ -66,7 +66,7 @@ public sealed class RestoredPoolSpec : IDisposable
         await using var pool = await TestPool.StartAsync(1, 0, $"archive {{ url = \"{url}\", key-file = \"{keys}\" }}");
         var tenants = await Tenants.CreateAsync(pool, "a:node1");
         var original = (await pool.Admin.GetSpaceAsync("a")).Cluster;
-        await tenants.RunAsync($"backup {Backup}");
+        await tenants.RunAsync($"backup {Backup} --space default");
 
         await pool["node1"].StopAsync();
         await RestoreAsync(pool, "node1");
@@ -81,7 +81,7 @@ public sealed class RestoredPoolSpec : IDisposable
     {
         await using var pool = await TestPool.StartAsync(1, 2);
         var tenants = await Tenants.CreateAsync(pool, "a:node1,node2,node3", "b:node2", "c:node1");
-        await tenants.RunAsync($"backup {Backup}");
+        await tenants.RunAsync($"backup {Backup} --space default");
         await OfflineAsync("restore", Backup, _folder.File("copy"), "--nodes", "node1");
         // The live controller is down too, so the spares cannot tell by that.
         await pool["node1"].StopAsync();
@@ -120,7 +120,7 @@ public sealed class RestoredPoolSpec : IDisposable
     {
         await using var pool = await TestPool.StartAsync(1, 1);
         var tenants = await Tenants.CreateAsync(pool, "a:node2");
-        await tenants.RunAsync($"backup {Backup}");
+        await tenants.RunAsync($"backup {Backup} --space default");
         await Task.WhenAll(pool["node2"].StopAsync(), tenants.WipeAsync("node1"));
         await RestoreAsync(pool, "node1");
         await (await pool.CreateAsync("a", 1)).PutAsync("k001", "second");
