@@ -73,7 +73,7 @@ internal sealed class Disasters(World world)
             var start = await BumpAsync(old.Name, old.Cluster, data);
             var space = PoolRestoration.Successor(old, world.Random.Guid(), placed[old.Id], start);
             world.Add(new Group(world, space.Id, space.Name, start, space.Nodes));
-            world.Revisions.Opened(world.Groups[space.Id]);
+            world.Revisions.Check(world.Groups[space.Id]);
             records.Add(space with { Cluster = world.Groups[space.Id].Cluster });
         }
 

@@ -46,10 +46,6 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
 
     public double CreatedAt { get; } = world.Now;
 
-    /// <summary>Whether it starts below a store of its name in the archive.</summary>
-    public bool RepeatsRevisions { get; } = world.Archived(name).Values
-        .Any(other => other.Revision > start.Revision || other.Uid > start.Uid);
-
     /// <summary>An earlier store of its name that it does not start above, even if nothing records it.</summary>
     public Group? Repeats { get; } = world.Groups.Values.FirstOrDefault(other => other.Name == name
         && other.HasClients && (other.Data.Revision >= start.Revision || other.Data.Uid >= start.Uid));

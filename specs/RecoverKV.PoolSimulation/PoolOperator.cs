@@ -187,7 +187,7 @@ internal sealed class PoolOperator(World world)
             : _client.SendAsync(command));
         if (result?.Status != PoolStatus.Done) return result;
         world.Promises.Done(command, result);
-        world.Revisions.Done(command, result);
+        world.Revisions.Done(command);
         return result;
     }
 }

@@ -62,7 +62,6 @@ internal sealed class PromiseProperty(World world)
         if (old?.Phase == SpacePhase.Open && !_updates.Contains(space.ChangedBy)
             && (old.Quota, old.RateLimit, old.Target.Length) != (space.Quota, space.RateLimit, space.Target.Length))
             world.Violate(Name, $"the settings of {group} have changed");
-        if (space.Phase == SpacePhase.Open && old?.Phase != SpacePhase.Open) world.Revisions.Opened(group!);
         // A successor may start where the data is.
         foreach (var node in space.Target.Except(old?.Hosts ?? []).Where(_cleared.ContainsKey))
         {

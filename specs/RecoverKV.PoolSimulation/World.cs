@@ -163,7 +163,6 @@ internal sealed class World
         // These are limited by the real clock, and would make traces differ.
         if (entry.Type != LogEvents.CatalogueFailed) Trace($"{node} logs: {entry.Message}");
         if (entry.Exception is { } bug) Violate("no exception", $"{bug}");
-        Revisions.Logged(entry.Message);
     }
 
     private void Tick()

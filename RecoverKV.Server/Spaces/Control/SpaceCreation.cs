@@ -183,7 +183,6 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     {
         var space = NewSpace(prepare.Space);
         var response = await CallAsync(space.Nodes[0], prepare, NodeCalls.RecordTime + NodeCalls.LongWork);
-        var archived = response.Failure is null ? await ListArchiveAsync(space.Name) : null;
         // No client has used it, so a space that has failed to form can be deleted.
         var after = await Controller.EditAsync(survey => NewSpace(prepare.Space) switch
         {
@@ -198,10 +197,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
         SpaceRecord Open(PoolSurvey survey, SpaceRecord opened)
         {
             var first = response.Replica is { Epoch: > 0 } told ? told : survey.BestReportOf(opened);
-            var warnings = Repetition(opened.Name, first, archived) is { } text
-                ? [.. opened.Warnings ?? [], text]
-                : opened.Warnings;
-            foreach (var warning in warnings ?? []) Controller.Warn(opened.Name, warning);
+            foreach (var warning in opened.Warnings ?? []) Controller.Warn(opened.Name, warning);
             return opened with
             {
                 Phase = SpacePhase.Open,
@@ -211,7 +207,6 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
                 ExpectedBytes = null,
                 InheritsNoUsers = false,
                 StartsEmpty = false,
-                Warnings = warnings,
             };
         }
     }
@@ -223,19 +218,4 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
         && free < space.Quota
             ? Math.Max(free, space.ReplacedFigures?.UsedBytes ?? 0)
             : null;
-
-    private static string? Repetition(string name, ReplicaReport first, Dictionary<Guid, StoreFigures>? archived)
-    {
-        if (archived is null)
-        {
-            return first.Revision >= RevisionBump.Margin ? null
-                : $"the archive cannot be listed; if it has an earlier key space {name}, revisions may repeat";
-        }
-
-        var others = archived.Where(store => store.Key != first.Cluster).Select(store => store.Value).ToList();
-        return (first.Figures ?? new StoreFigures(0, 0)).Behind(others) == 0 ? null
-            : $"revisions or fencing tokens repeat: the cluster {first.Cluster} starts at revision {first.Revision} "
-                + $"and uid {first.Uid}, and the archive has another key space {name} up to revision "
-                + $"{others.Max(end => end.Revision)} and uid {others.Max(end => end.Uid)}";
-    }
 }

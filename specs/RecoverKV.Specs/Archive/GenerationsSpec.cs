@@ -63,7 +63,7 @@ public sealed class GenerationsSpec : IDisposable
 
         Succeeds(await RunAsync("space delete b --confirm b", third));
         var kept = await RunAsync($"space restore b {file} --bump-revision 0 --quota 16MiB", third);
-        Assert.Matches("warning: .*tokens repeat", kept.Error);
+        Assert.Matches("warning: .*tokens will repeat", kept.Error);
     }
 
     [Fact]

@@ -12,7 +12,6 @@ namespace RecoverKV.Specs.Archive;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class PoolBackupSpec : IDisposable
 {
-    private const long Billion = 1_000_000_000;
     private static readonly string[] Spaces = ["default", "far", "wide"];
 
     private readonly TestArchive _archive = new();
@@ -21,6 +20,9 @@ public sealed class PoolBackupSpec : IDisposable
     private string Source => $"{_archive.Url} --key-file {_archive.KeyFile}";
 
     private string Settings => _archive.Settings["recoverkv.".Length..] + "archive.interval = 20ms";
+
+    // The microseconds since 2027, at which a restored store starts.
+    private static long Clock => (long)(DateTime.UtcNow - new DateTime(2027, 1, 1)).TotalMicroseconds;
 
     public void Dispose() => _archive.Dispose();
 
@@ -48,6 +50,7 @@ public sealed class PoolBackupSpec : IDisposable
         }
 
         await using var restored = new RestoredPool(1, 1);
+        var began = Clock;
         Succeeds(await RunAsync(
             $"pool restore {Source} {restored.Data} --cluster {cluster} --nodes {restored[1]} --spares {restored[2]}"));
         await restored.StartAsync();
@@ -55,7 +58,7 @@ public sealed class PoolBackupSpec : IDisposable
         await AssertAllAsync(restored.Contact, "3");
         await using var admin = await ConnectAsync(restored.Contact, "default");
         var spaces = await Poll.UntilAsync(() => admin.ListSpacesAsync(), all => all.All(space => space.HasFigures));
-        Assert.All(spaces, space => Assert.InRange(space.Revision, Billion, 4 * Billion));
+        Assert.All(spaces, space => Assert.InRange(space.Revision, began, Clock));
         Assert.Equal(["node2", "node1,node2"], spaces.Select(s => string.Join(',', s.Replicas.Select(r => r.Node))));
         Assert.Equivalent(WideOptions, spaces[1].Options);
         await using var wide = await ConnectAsync(restored.Contact, "wide");
@@ -108,10 +111,11 @@ public sealed class PoolBackupSpec : IDisposable
         foreach (var source in (string[])[$"{Source} --time {time}", files, $"{Source} --time {time}"])
         {
             var revision = await TestArchive.PutAsync(await pool.ConnectAsync("wide"), "k", "wrong");
+            var began = Clock;
             Succeeds(await pool.RunAsync($"space restore wide {source} --replace"));
             Assert.Equal("k\twide1\n", await DumpAsync(pool.Endpoints, "wide"));
             var replaced = await pool.Admin.GetSpaceAsync("wide");
-            Assert.InRange(replaced.Revision - revision, Billion, Billion + 1000);
+            Assert.InRange(replaced.Revision, Math.Max(revision + 1, began), Clock);
             Assert.Equivalent(WideOptions, replaced.Options);
         }
 

@@ -49,5 +49,18 @@ public sealed class CatalogueFormatSpec
         Assert.Equal(67, catalogue.Spaces.Values.Count(space => space.Phase == SpacePhase.Open));
     }
 
+    // The space a was replaced, and is being replaced again. The name b is being used a second time.
+    [Fact]
+    public void A_stored_catalogue_keeps_whose_users_a_space_continues()
+    {
+        var (catalogue, _) = CatalogueFile.Read(
+            Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "catalogue-0.8.0"));
+
+        var (a, first) = (catalogue.Spaces["a"], catalogue.ById.Values.Single(space => space.Kept is not null));
+        Assert.Equal((a.Replaces, true), (a.UsersOf, a.InheritsNoUsers));
+        Assert.Equal(a.Replaces, catalogue.HeirOf(first).Id);
+        Assert.True(catalogue.Spaces["b"] is { Phase: SpacePhase.Restoring, IsBeingFounded: true });
+    }
+
     private static Guid Id(int digit) => new(new string((char)('0' + digit), 32));
 }

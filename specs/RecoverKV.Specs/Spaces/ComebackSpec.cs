@@ -30,7 +30,7 @@ public sealed class ComebackSpec : IDisposable
         await CheckAsync(() => tenants.RunAsync("space undo a"));
         await tenants.RunAsync(delete);
         await CheckAsync(() => tenants.RunAsync($"space create a {quota}"));
-        await tenants.RunAsync($"{delete} --erase");
+        await tenants.RunAsync($"{delete} --erase --cluster {(await pool.Admin.GetSpaceAsync("a")).Cluster}");
         await CheckAsync(() => tenants.RunAsync($"space restore a {Backup} {quota}"));
         await tenants.RunAsync(delete);
         await using var file = File.OpenRead(Backup);

@@ -23,7 +23,7 @@ public sealed class PoolSimulationSpec
         [
             .. commands.SelectMany(name => new[] { $"{name} Done", $"{name} Refused", $"{name} interrupted" }),
             "Undo owed", "BeginReplace owed", "kept data expired", "kept data gave way", "second restore",
-            "revisions repeated", "member removed", "eviction announced", "own eviction announced", "undo lacks disk",
+            "name used again", "member removed", "eviction announced", "own eviction announced", "undo lacks disk",
         ];
         Assert.Empty(situations.Except(reached));
     }
