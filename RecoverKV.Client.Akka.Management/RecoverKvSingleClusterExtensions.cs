@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Management.Cluster.Bootstrap;
+using RecoverKV.Client.Akka.Discovery;
 using RecoverKV.Client.Akka.Management;
 using RecoverKV.Client.Connection;
 
@@ -24,7 +25,7 @@ public static class RecoverKvSingleClusterExtensions
         this AkkaConfigurationBuilder builder, IEnumerable<string> contactPoints, string serviceName, string host,
         int port, bool singleCluster, RecoverKvClientOptions? options = null)
     {
-        builder.WithRecoverKvDiscovery(contactPoints, serviceName, host, port, options);
+        builder.WithRecoverKvDiscovery(contactPoints, serviceName, host, port, options).AddSetup(new BootstrapChoice());
         if (!singleCluster) return builder;
         const string setting = "akka.management.cluster.bootstrap.join-decider.class";
         var decider = typeof(ClaimJoinDecider).AssemblyQualifiedName;

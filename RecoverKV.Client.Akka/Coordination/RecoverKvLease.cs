@@ -25,6 +25,7 @@ public sealed class RecoverKvLease : AkkaLease
     public const string ConfigPath = "akka.coordination.lease.recoverkv";
 
     private readonly LeaseStoreSettings _store;
+    private readonly SharedClients _shared;
     private readonly ClientSource _client;
     private readonly PartState _state;
     private readonly ILoggingAdapter _log;
@@ -45,8 +46,9 @@ public sealed class RecoverKvLease : AkkaLease
     public RecoverKvLease(LeaseSettings settings, ExtendedActorSystem system) : base(settings)
     {
         _store = LeaseStoreSettings.Read(settings, system.Settings.Setup.Get<LeaseSecrets>().GetOrElse(new()));
-        _client = SharedClients.Of(system).Get(_store.Endpoints, _store.Options);
-        _state = SharedClients.Of(system).StateOf("Akka lease", _client);
+        _shared = SharedClients.Of(system);
+        _client = _shared.Get(_store.Endpoints, _store.Options);
+        _state = _shared.StateOf("Akka lease", _client);
         _log = Logging.GetLogger(system, nameof(RecoverKvLease));
     }
 
@@ -54,7 +56,7 @@ public sealed class RecoverKvLease : AkkaLease
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<RecoverKvLease>("RecoverKV.Client.Akka.Coordination.lease.conf");
 
-    /// <summary>Acquires the lease if it is free, without waiting for a holder.</summary>
+    /// <summary>Acquires the lease if it is free. Only a singleton manager waits briefly for a holder.</summary>
     /// <returns>True if this instance holds the lease, also if it already did. False if another one does.</returns>
     /// <exception cref="LeaseException">The outcome is unknown. Whatever the attempt has left in the store is removed
     /// as soon as the cluster responds.</exception>
@@ -63,19 +65,30 @@ public sealed class RecoverKvLease : AkkaLease
     /// <inheritdoc cref="Acquire()"/>
     /// <param name="leaseLostCallback">Called once if the lease is lost, but not if it is released. It replaces the
     /// callback of an earlier call.</param>
-    public override Task<bool> Acquire(Action<Exception>? leaseLostCallback) =>
-        Enqueue("acquire", AcquireAsync, afterwards: () => NotifyOfLoss(leaseLostCallback));
+    public override Task<bool> Acquire(Action<Exception>? leaseLostCallback)
+    {
+        // In a hand-over, the previous release is still in flight, and Akka would ask again only seconds later.
+        var wait = SingletonManager.IsCalling ? Settings.TimeoutSettings.OperationTimeout / 5 : TimeSpan.Zero;
+        return Enqueue(
+            "acquire", timeout => AcquireAsync(wait, timeout), afterwards: () => NotifyOfLoss(leaseLostCallback));
+    }
 
-    /// <summary>Releases the lease. With <c>expire-on-release</c>, other owners get it only when it expires.</summary>
+    /// <summary>Releases the lease. If a singleton manager calls this, the lease is renewed until its singleton has
+    /// stopped, and released then. With <c>expire-on-release</c>, other owners get it only when it expires.</summary>
     /// <returns>True, also if this instance did not hold the lease. Another holder is never affected.</returns>
     /// <exception cref="LeaseException">The outcome is unknown. The lease is no longer renewed, and is released as soon
     /// as the cluster responds.</exception>
-    public override Task<bool> Release() => Enqueue("release", ReleaseAsync);
+    public override Task<bool> Release()
+    {
+        var release = Enqueue("release", ReleaseAsync, after: SingletonManager.SingletonStopped());
+        _shared.KeepOpenFor(release, Settings.TimeoutSettings.OperationTimeout);
+        return release;
+    }
 
     /// <summary>Returns whether this instance certainly holds the lease. It does not contact the nodes.</summary>
     public override bool CheckLease() => _held is { IsValid: true };
 
-    private async Task<bool> AcquireAsync(CancellationToken timeout)
+    private async Task<bool> AcquireAsync(TimeSpan wait, CancellationToken timeout)
     {
         if (CheckLease()) return true;
         // The callback of a lost claim stays registered, because it may not have run yet.
@@ -86,7 +99,7 @@ public sealed class RecoverKvLease : AkkaLease
         var client = await _client.Current.WaitAsync(timeout).ConfigureAwait(false);
         var query = new RangeQuery { Range = KeyRange.Only(_store.Key), KeysOnly = true };
         var found = await client.RangeAsync(query, cancellationToken: timeout).ConfigureAwait(false);
-        if (found.Items.Count > 0) return false;
+        if (found.Items.Count > 0 && !await IsFreedAsync(client, wait, timeout).ConfigureAwait(false)) return false;
 
         var lease = await client.GrantLeaseAsync(Settings.TimeoutSettings.HeartbeatTimeout, cancellationToken: timeout)
             .ConfigureAwait(false);
@@ -102,6 +115,22 @@ public sealed class RecoverKvLease : AkkaLease
         finally
         {
             if (_held is null) claim.Discard();
+        }
+    }
+
+    private async Task<bool> IsFreedAsync(RecoverKvClient client, TimeSpan wait, CancellationToken timeout)
+    {
+        if (wait == TimeSpan.Zero) return false;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout);
+        limit.CancelAfter(wait);
+        try
+        {
+            await client.WaitForAbsenceAsync(_store.Key, limit.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
         }
     }
 
@@ -152,7 +181,9 @@ public sealed class RecoverKvLease : AkkaLease
     /// <param name="verb">Names the operation in errors.</param>
     /// <param name="operation">The operation.</param>
     /// <param name="afterwards">Runs once the returned task has its result, and before the next operation.</param>
-    private Task<bool> Enqueue(string verb, Func<CancellationToken, Task<bool>> operation, Action? afterwards = null)
+    /// <param name="after">What the operation and its timeout wait for first.</param>
+    private Task<bool> Enqueue(
+        string verb, Func<CancellationToken, Task<bool>> operation, Action? afterwards = null, Task? after = null)
     {
         var result = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -161,10 +192,11 @@ public sealed class RecoverKvLease : AkkaLease
 
         async Task RunAsync(Task previous)
         {
+            if (after is not null) await after.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             using var timeout = new CancellationTokenSource(Settings.TimeoutSettings.OperationTimeout);
             try
             {
-                // Earlier operations time out earlier, so this wait needs no limit.
+                // Earlier operations time out earlier, or wait for a singleton that no new one may overlap.
                 await previous.ConfigureAwait(false);
                 var outcome = await operation(timeout.Token).ConfigureAwait(false);
                 _state.Report(null);

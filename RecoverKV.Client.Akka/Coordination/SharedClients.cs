@@ -16,6 +16,7 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
 {
     private readonly ConcurrentDictionary<(string, RecoverKvClientOptions), Lazy<ClientSource>> _clients = new();
     private readonly ConcurrentDictionary<(string, ClientSource), Lazy<PartState>> _states = new();
+    private readonly ConcurrentDictionary<Task, TimeSpan> _releases = new();
 
     /// <summary>With Akka.Hosting those of the host, so that the health check of its client reports them too.</summary>
     internal PartRegistry Parts { get; } =
@@ -25,12 +26,26 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
     internal static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 
     internal ClientSource Get(IReadOnlyList<string> endpoints, RecoverKvClientOptions options) =>
-        _clients.GetOrAdd((string.Join(',', endpoints), options), _ => new(() =>
+        _clients.GetOrAdd((string.Join(',', endpoints), options), key => new(() =>
         {
             var client = new ClientSource(endpoints, options, followsNewCluster: true, onDemand: true);
-            system.RegisterOnTermination(() => client.DisposeAsync().AsTask());
+            system.RegisterOnTermination(() =>
+            {
+                // The process may exit as soon as this returns, and Akka offers no asynchronous callback.
+                if (_releases.ToArray() is [_, ..] open)
+                    Task.WaitAny([Task.WhenAll(open.Select(each => each.Key))], open.Max(each => each.Value));
+                _ = client.DisposeAsync().AsTask();
+            });
             return client;
         })).Value;
+
+    /// <summary>Lets a release finish before the system's termination closes the clients. Otherwise the next owner
+    /// would wait for the lease to expire.</summary>
+    internal void KeepOpenFor(Task release, TimeSpan limit)
+    {
+        _releases[release] = limit;
+        _ = release.ContinueWith(ended => _releases.TryRemove(ended, out _), TaskScheduler.Default);
+    }
 
     /// <summary>The state of an integration that has one of these clients.</summary>
     internal PartState StateOf(string name, ClientSource client) => _states.GetOrAdd((name, client), key => new(() =>

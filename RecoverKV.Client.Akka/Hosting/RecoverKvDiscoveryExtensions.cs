@@ -12,7 +12,8 @@ namespace RecoverKV.Client.Akka.Hosting;
 public static class RecoverKvDiscoveryExtensions
 {
     /// <summary>Looks up services in RecoverKV, and registers this process as an instance of one while its actor system
-    /// runs. The application starts even if no node is running.</summary>
+    /// runs. The application starts even if no node is running. With Akka.Management's cluster bootstrap, the start
+    /// fails: use the overload with <c>singleCluster</c>, from RecoverKV.Client.Akka.Management.</summary>
     /// <param name="builder">The builder of the actor system.</param>
     /// <param name="contactPoints">The client ports of one or more nodes, each as <c>host:port</c>.</param>
     /// <param name="serviceName">The service, as the cluster bootstrap names it.</param>
@@ -29,8 +30,11 @@ public static class RecoverKvDiscoveryExtensions
             throw new ArgumentException($"\"{host}\" is not a host that other processes can reach.", nameof(host));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(port);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(port, ushort.MaxValue);
-        return builder.WithRecoverKvDiscovery(contactPoints, options)
-            .WithActors((system, _) => RecoverKvDiscovery.Of(system).Register(serviceName, host, port));
+        return builder.WithRecoverKvDiscovery(contactPoints, options).WithActors((system, _) =>
+        {
+            BootstrapChoice.Require(system);
+            RecoverKvDiscovery.Of(system).Register(serviceName, host, port);
+        });
     }
 
     /// <summary>Looks up services through a connection string, and registers this process as an instance.</summary>

@@ -56,8 +56,8 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
     public TimeSpan? LeaseOperationTimeout { get; set; }
 
     /// <summary>
-    /// Whether other owners wait for a released lease to expire. Set it if separate Akka clusters compete for a
-    /// singleton, because Akka releases the lease before the singleton has stopped. The default is false.
+    /// Whether other owners wait for a released lease to expire. The default is false. In both cases, the lease of a
+    /// singleton or a shard is held until its actors have stopped.
     /// </summary>
     public bool? ExpireOnRelease { get; set; }
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Discovery;
 using Akka.Hosting;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Coordination;
+using RecoverKV.Client.Akka.Discovery;
 using RecoverKV.Client.Akka.Hosting;
 using RecoverKV.Client.Akka.Streams;
 using RecoverKV.MultiNode.Specs.Extensions;
@@ -39,6 +41,21 @@ public sealed class AkkaContractSpec(OneNode node) : IAsyncLifetime
         Assert.Equal(host, new Uri($"http://{(object?)target.Address ?? target.Host}:{target.Port}").Host);
         Assert.Equal((_name, host, 8558), (found.ServiceName, target.Host, target.Port));
         Assert.Equal(address, target.Address?.ToString());
+    }
+
+    [Fact]
+    public async Task The_bootstrap_needs_a_choice_about_a_second_cluster()
+    {
+        const string decider = "Akka.Management.Cluster.Bootstrap.LowestAddressJoinDecider, Akka.Management";
+        var config = ConfigurationFactory.ParseString(
+            $"akka.management.cluster.bootstrap.join-decider.class = \"{decider}\"");
+        using var system = ActorSystem.Create("bootstrapped", config);
+
+        Assert.Contains(
+            "pass singleCluster: true",
+            Assert.Throws<ConfigurationException>(() => BootstrapChoice.Require(system)).Message);
+        BootstrapChoice.Require(
+            await StartAsync(akka => akka.AddHocon(config, HoconAddMode.Prepend).AddSetup(new BootstrapChoice())));
     }
 
     [Fact]

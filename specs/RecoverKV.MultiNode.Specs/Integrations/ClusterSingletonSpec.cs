@@ -34,10 +34,48 @@ public sealed class ClusterSingletonSpec : MultiNodeSpec
         eastRoute.Heal();
         await IsRefusedAsync(east);
 
-        // Akka releases the lease of a member that leaves while its singleton still runs: see expire-on-release.
         await west.LeaveAsync();
         await ExpectMsgAsync("west stopped");
         await ExpectMsgAsync("east started");
+    }
+
+    [Fact]
+    public async Task A_singleton_that_stops_for_longer_than_the_time_to_live_keeps_the_lease_until_then()
+    {
+        var store = (await StartClusterAsync(1, tls: false)).Endpoints[0];
+        var east = StartMember("east", store, heartbeatTimeout: 3, stopsSlowly: true);
+        await ExpectMsgAsync("east started");
+        await IsRefusedAsync(StartMember("west", store, heartbeatTimeout: 3));
+
+        east.Leave(east.SelfAddress);
+        await ExpectMsgAsync("east is finishing");
+        var singleton = LastSender;
+        await ExpectNoMsgAsync(TimeSpan.FromSeconds(4));
+        singleton.Tell(PoisonPill.Instance);
+
+        await ExpectMsgAsync("east stopped");
+        await ExpectMsgAsync("west started");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_hand_over_does_not_wait_for_the_lease_to_expire(bool isSameCluster)
+    {
+        var store = (await StartClusterAsync(1, tls: false)).Endpoints[0];
+        var older = StartMember("older", store, heartbeatTimeout: 3600, stopsSlowly: true);
+        await ExpectMsgAsync("older started");
+        var younger = StartMember("younger", store, heartbeatTimeout: 3600, seed: isSameCluster ? older : null);
+        await (isSameCluster ? UpAsync(younger, members: 2) : IsRefusedAsync(younger));
+
+        older.Leave(older.SelfAddress);
+        await ExpectMsgAsync("older is finishing");
+        // The system terminates before the singleton has finished, or right after it.
+        if (isSameCluster) LastSender.Tell(PoisonPill.Instance);
+        else await older.System.Terminate();
+
+        await ExpectMsgAsync("older stopped");
+        await ExpectMsgAsync("younger started");
     }
 
     [Fact]
@@ -80,10 +118,11 @@ public sealed class ClusterSingletonSpec : MultiNodeSpec
     }
 
     /// <summary>Starts a member that joins <paramref name="seed"/>, or forms a cluster of its own.</summary>
-    private Cluster StartMember(string name, string store, int heartbeatTimeout, Cluster? seed = null)
+    private Cluster StartMember(
+        string name, string store, int heartbeatTimeout, Cluster? seed = null, bool stopsSlowly = false)
     {
         var lease = AkkaLeaseSpec.ConfigOf(
-            store, $"heartbeat-timeout = {heartbeatTimeout}s, heartbeat-interval = 200ms, expire-on-release = on");
+            store, $"heartbeat-timeout = {heartbeatTimeout}s, heartbeat-interval = 200ms");
         var system = StartSystem(lease.WithFallback(ConfigurationFactory.ParseString($$"""
             akka.actor.provider = cluster
             akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
@@ -106,7 +145,8 @@ public sealed class ClusterSingletonSpec : MultiNodeSpec
         var reports = TestActor;
         system.ActorOf(
             ClusterSingletonManager.Props(
-                Props.Create(() => new Singleton(name, reports)), ClusterSingletonManagerSettings.Create(system)),
+                Props.Create(() => new Singleton(name, reports)), stopsSlowly ? "finish" : PoisonPill.Instance,
+                ClusterSingletonManagerSettings.Create(system)),
             "singleton");
         var member = Cluster.Get(system);
         member.Join((seed ?? member).SelfAddress);
@@ -130,8 +170,10 @@ public sealed class ClusterSingletonSpec : MultiNodeSpec
         await ((IRemoteActorRefProvider)from.System.Provider).Transport.ManagementCommand(
             new SetThrottle(to.SelfAddress, ThrottleTransportAdapter.Direction.Both, Blackhole.Instance)));
 
-    private sealed class Singleton(string name, IActorRef reports) : ReceiveActor
+    private sealed class Singleton(string name, IActorRef reports) : UntypedActor
     {
+        protected override void OnReceive(object message) => reports.Tell($"{name} is finishing");
+
         protected override void PreStart() => reports.Tell($"{name} started");
 
         protected override void PostStop() => reports.Tell($"{name} stopped");
