@@ -83,6 +83,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>The cluster that its data belongs to; empty if it has not been in one.</summary>
     internal Guid Cluster => View?.Cluster is { } cluster && cluster != Guid.Empty ? cluster : _folder.Cluster;
 
+    /// <summary>R12: whether it is out of service, because it has given way to the cluster that lists it.</summary>
+    internal bool IsSuperseded => _folder.Superseded is not null;
+
     /// <inheritdoc cref="MembershipFeed.Changed"/>
     internal event Action<ClusterView> MembershipChanged
     {
@@ -350,6 +353,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 : System.Terminate();
             await ended.WaitAsync(ShutdownLimit).ConfigureAwait(false);
             if (end.Retire) _folder.Retire();
+            if (end.GivesWay is { IsEmpty: true } joined) _folder.RetireFor(joined.Cluster);
+            else if (end.GivesWay is { } to) SupersededFile.Write(_folder, to.Peer, to.Cluster);
             // From here on the replica of another disk.
             if (end.Failure is DamagedDataException damage && _folder.Quarantine(damage) is { } told)
             {
@@ -410,7 +415,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     }
 
     private sealed record NodeEnd(
-        NodeExit Exit, string Reason = "", bool Retire = false, NodeFailedException? Failure = null);
+        NodeExit Exit, string Reason = "", bool Retire = false, NodeFailedException? Failure = null,
+        Effect.GiveWay? GivesWay = null);
 
     private sealed class Owner(MembershipFeed feed) : INodeOwner
     {
@@ -435,6 +441,12 @@ public sealed class RecoverKvNode : IAsyncDisposable
         public void Left() => _end.TrySetResult(new NodeEnd(NodeExit.Left));
 
         public void StartOver(string reason) => _end.TrySetResult(new NodeEnd(NodeExit.Restart, reason, Retire: true));
+
+        public void GiveWay(Effect.GiveWay to) => _end.TrySetResult(new NodeEnd(
+            NodeExit.Restart,
+            $"This node has founded a cluster, but {to.Peer} of {PeerIdentity.Describe(to.Cluster)} lists it. "
+            + (to.IsEmpty ? "It holds no keys, and joins that cluster" : "It keeps its data, and stops serving"),
+            GivesWay: to));
 
         public void Restart(string reason) => _end.TrySetResult(new NodeEnd(NodeExit.Restart, reason));
 

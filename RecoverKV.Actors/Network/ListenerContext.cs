@@ -48,6 +48,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>Why the node has not joined its cluster yet; null if it is not joining.</summary>
     public string? JoinProblem { get; set; }
 
+    /// <summary>Whether a node outside <c>recoverkv.members</c> has asked for this one by name.</summary>
+    public bool IsSoughtByStranger { get; set; }
+
     /// <summary>The members of the pool, for the node's status.</summary>
     public IReadOnlyList<PoolMember> Pool { get; set; } = [];
 

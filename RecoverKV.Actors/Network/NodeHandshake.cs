@@ -113,6 +113,8 @@ internal static class NodeHandshake
         if (!request.AsksIdentity && request.To != context.Self)
             return $"the connection was meant for another node but reached {context.Self}; check the addresses in "
                 + (context.Peers.IsRecorded ? "`recoverkv member list`" : "recoverkv.members on both nodes");
+        if (!request.AsksIdentity && context.Settings.Members.All(member => member.Node.Name != request.From))
+            context.IsSoughtByStranger = true;
         var nonce = RandomNumberGenerator.GetBytes(NonceBytes);
         var identity = request.AsksIdentity ? context.Identity().Encode() : [];
         var response = new HandshakeResponse(

@@ -33,7 +33,8 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
     /// <param name="hasLostData">Whether this replica has no view because it lost its data.</param>
     public string? WhyNoSequencer(bool hasLostData) => Current(_lostWrites) ?? (hasLostData
         ? "this node lost its data and is waiting for a node that has the data of "
-            + $"{PeerIdentity.Describe(log.Cluster)}; it will not help to create a new cluster. {RescueHint}"
+            + (log.Cluster == Guid.Empty ? "its cluster" : PeerIdentity.Describe(log.Cluster))
+            + $"; it will not help to create a new cluster. {RescueHint}"
         : null);
 
     /// <summary>What the view that this node leads waits for; null if it commits.</summary>

@@ -113,6 +113,10 @@ public abstract record Effect
     /// over with an empty data directory and a new incarnation.</summary>
     public sealed record StartOver(string Reason) : Effect;
 
+    /// <summary>R12: a peer of another cluster lists this node, which has founded its own. The replica has stopped for
+    /// good. The node joins that cluster if its own is empty, and otherwise stays out of service.</summary>
+    internal sealed record GiveWay(NodeId Peer, Guid Cluster, bool IsEmpty) : Effect;
+
     /// <summary>R8: the replica has left gracefully; its process may end.</summary>
     public sealed record Left : Effect;
 

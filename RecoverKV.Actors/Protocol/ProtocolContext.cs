@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Membership;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -26,6 +27,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>The local monotonic clock at the current input.</summary>
     public TimeSpan Now { get; set; }
+
+    /// <summary>R12: null if the host neither delays a first view nor knows how a cluster was founded.</summary>
+    public IFounding? Founding { get; set; }
 
     /// <summary>When the replica began to take part.</summary>
     public TimeSpan StartedAt { get; set; }

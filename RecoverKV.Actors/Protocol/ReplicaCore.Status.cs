@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Membership;
 using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
@@ -136,6 +137,13 @@ public sealed partial class ReplicaCore
     {
         get => _parts.Quota.IsLimitedByShare;
         set => _parts.Quota.IsLimitedByShare = value;
+    }
+
+    /// <summary>R12: the host sets it before the start.</summary>
+    internal IFounding? Founding
+    {
+        get => _context.Founding;
+        set => _context.Founding = value;
     }
 
     /// <summary>Why the journal waits for the disk; null if it does not.</summary>

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Protocol.Membership;
 using RecoverKV.Actors.Protocol.Pace;
 using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.Protocol.Repair;
@@ -28,6 +29,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Quota = new Quota(context, machine);
         Checkpoints = new Checkpoints(context, Service, Journal, Log, machine, Quota);
         Identity = new PeerIdentity(context, Service, Log);
+        SecondCluster = new SecondCluster(context, Service, this, Log, machine, Identity);
         Survey = new LeadSurvey(context, Journal, Log);
         Delay = new QuorumDelay(context, Journal, Log);
         Uplink = new SlowUplink(context, Log);
@@ -67,7 +69,7 @@ internal sealed class ReplicaParts : IReplicaControl
         // Roles.
         Voter = new Voter(
             context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
-            Gaps, Rest, Notes);
+            Gaps, Rest, Notes, Identity);
         Election = new Election(
             context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Lease, Notes, Rest, Disconnections);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election, Lease);
@@ -84,6 +86,7 @@ internal sealed class ReplicaParts : IReplicaControl
     public Quota Quota { get; }
     public Checkpoints Checkpoints { get; }
     public PeerIdentity Identity { get; }
+    public SecondCluster SecondCluster { get; }
     public LeadSurvey Survey { get; }
     public ElectionTimer ElectionTimer { get; }
     public QuorumDelay Delay { get; }

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
@@ -21,6 +22,9 @@ internal interface INodeOwner
 
     /// <summary>R11: the data folder must be set aside, and the node begin with a new one.</summary>
     void StartOver(string reason);
+
+    /// <inheritdoc cref="Effect.GiveWay"/>
+    void GiveWay(Effect.GiveWay to);
 
     /// <summary>The node cannot go on.</summary>
     void Failed(NodeFailedException failure);

@@ -49,6 +49,7 @@ internal sealed class JournalReplay(ReplicaContext context)
     /// <summary>The replay is complete. Returns what is wrong with the journal; null if nothing is.</summary>
     public InvariantViolationException? Complete(long lastSequenceNumber)
     {
+        Core.Founding = context.Founding;
         if (Checkpoint is null) _end = lastSequenceNumber;
         // The events that the checkpoint covers may have been truncated.
         var end = Math.Max(_end, (Checkpoint?.Base.ReplayFrom ?? 0) - 1);

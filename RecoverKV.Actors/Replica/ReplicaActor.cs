@@ -200,6 +200,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 case Effect.StartOver(var reason):
                     _context.Owner.StartOver(reason);
                     break;
+                case Effect.GiveWay to:
+                    _context.Owner.GiveWay(to);
+                    break;
                 case Effect.Left:
                     replica.Left();
                     break;

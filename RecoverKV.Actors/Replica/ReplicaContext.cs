@@ -32,6 +32,11 @@ internal sealed record ReplicaContext(
     /// <summary>The most bytes of the journal, and of the key history, that fit the disk quota.</summary>
     public long DiskShare { get; } = DiskQuota.ShareOf(Folder.Path, Settings.Quota.Disk);
 
+    /// <summary>Null for a key space, because the catalogue decides when that is founded.</summary>
+    public Founding? Founding => field ??= Network is null || Host.Runtime.IsPlacedByPool
+        ? null
+        : new Founding(Network, Folder.Superseded, TimeProvider.System);
+
     public ProtocolOptions NewOptions()
     {
         var run = Random.Shared.NextInt64(1, long.MaxValue);
@@ -48,7 +53,8 @@ internal sealed record ReplicaContext(
             IsDelivering = (Host.Runtime.Arrivals ?? Network?.Arrivals) is { } arrivals ? arrivals.IsDelivering : null,
             SlowUplink = SetupOf(Actor).SlowUplink,
             Cluster = Folder.Cluster,
-            NewCluster = Guid.NewGuid(),
+            NewCluster = Founding?.NewCluster() ?? Guid.NewGuid(),
+            ServesAlone = options.ServesAlone && Folder.Superseded is null,
             IsSuccessor = Folder.IsSuccessor,
         };
     }

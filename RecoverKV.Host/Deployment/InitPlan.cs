@@ -43,7 +43,6 @@ internal sealed class InitPlan
         Bundles = named.Count == 0 ? [.. running.Select(node => (node, (string?)null))] : [.. named.Select(Plan)];
         if (settings.Length > 0 && Bundles.All(bundle => bundle.NodeFile is null))
             throw new UsageException("--set applies only to new nodes; edit the node.conf of an existing one");
-        GrowsSingleNode = running.Count == 1 && !_nodes[0].Pool.IsJoining && _nodes.Count > 1 ? running[0] : null;
 
         (Member, string?) Plan(NodeFile node)
         {
@@ -74,9 +73,6 @@ internal sealed class InitPlan
 
     /// <summary>The nodes that get a certificate, each with its file if it is new.</summary>
     public List<(Member Node, string? NodeFile)> Bundles { get; }
-
-    /// <summary>The founder of a one-node cluster that gets further nodes; otherwise null.</summary>
-    public Member? GrowsSingleNode { get; }
 
     /// <summary>Writes the files.</summary>
     public void Write()

@@ -29,6 +29,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _standing = new();
+    private readonly CancellationTokenSource _superseded = new();
     private bool _isDisposed;
     private volatile RecoverKvNode? _current;
     private volatile CancellationTokenSource _removed = new();
@@ -72,6 +73,9 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>Cancelled when the node is removed from its cluster. A node that is added again has a new
     /// token.</summary>
     public CancellationToken Removed => _removed.Token;
+
+    /// <summary>Cancelled when the node has given way to the cluster that lists it.</summary>
+    public CancellationToken Superseded => _superseded.Token;
 
     /// <summary>Whether the node has started, and has not ended since.</summary>
     public bool IsRunning => _current is { Completion.IsCompleted: false };
@@ -122,6 +126,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     public void Attach(RecoverKvNode node)
     {
         _current = node;
+        if (node.IsSuperseded) _ = _superseded.CancelAsync();
         node.MembershipChanged += _ => CheckStanding();
         CheckStanding();
         _started.TrySetResult();

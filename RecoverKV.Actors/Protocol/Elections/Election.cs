@@ -87,7 +87,7 @@ internal sealed class Election(
         _campaign?.Tick();
         ReviewCampaign();
         if (leadership.IsLeading || rest.CoversSilenceAt(context.Now) || !timer.IsDue) return;
-        if (log.HasView ? IsCandidate && !timer.HearsSequencer : !voter.RefusesFirstView) Canvass(new());
+        if (log.HasView ? IsCandidate && !timer.HearsSequencer : voter.MayFound) Canvass(new());
     }
 
     /// <summary>The connections to a node have ended. If it leads or campaigns, an election begins, unless that would

@@ -9,16 +9,20 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class Voter(
     ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
     ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
-    Synchronization synchronization, GapRepair gaps, Rest rest, LeaseNotes notes)
+    Synchronization synchronization, GapRepair gaps, Rest rest, LeaseNotes notes, PeerIdentity identity)
 {
     // The nodes that have canvassed since the view was accepted.
     private readonly HashSet<NodeId> _canvassers = [];
     private (MemberId From, Guid Cluster, Canvass Message)? _refused;
 
-    /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11) or joins a
-    /// cluster (R15).</summary>
-    public bool RefusesFirstView =>
-        !log.HasView && (context.Options.IsSuccessor || context.Options.IsJoining || log.Cluster != Guid.Empty);
+    /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11), joins a
+    /// cluster (R15), or is listed by one (R12).</summary>
+    public bool RefusesFirstView => !log.HasView
+        && (context.Options.IsSuccessor || context.Options.IsJoining || log.Cluster != Guid.Empty
+            || identity.KnowsOfRoster);
+
+    /// <summary>R12: whether this replica, which has no view, may help to create the first one now.</summary>
+    public bool MayFound => !RefusesFirstView && context.Founding?.MayFound != false;
 
     /// <summary>Says whether this replica would promise the epoch.</summary>
     /// <param name="from">The potential candidate.</param>
@@ -27,7 +31,7 @@ internal sealed class Voter(
     public void OnCanvass(MemberId from, Guid cluster, Canvass message)
     {
         // R11: in a cluster that has a view, a candidate without one has lost its data.
-        var isEligible = message.View > Epoch.Zero || (!log.HasView && !RefusesFirstView);
+        var isEligible = message.View > Epoch.Zero || (!log.HasView && MayFound);
         // R15: one that has been removed, or does not know the current members, cannot win. It would only hold up those
         // that can.
         if (log.View is { Roster: { } roster } view && message.View <= view.Epoch)

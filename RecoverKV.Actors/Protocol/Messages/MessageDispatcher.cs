@@ -10,7 +10,12 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     /// <summary>A message from another node, not checked yet.</summary>
     public void Receive(Header header, PeerMessage message)
     {
-        if (!parts.Identity.Accepts(header, message)) return;
+        if (!parts.Identity.Accepts(header, message))
+        {
+            parts.SecondCluster.OnRejected(header, message);
+            return;
+        }
+
         parts.Disconnections.Heard(header.From.Node, message);
         // The last heartbeat of a dead sequencer must not call off the election.
         if (message is Heartbeat && parts.ElectionTimer.HasLostSequencer

@@ -41,10 +41,11 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     public NodeId[] Unheard =>
         [.. _options.Nodes.Where(node => node != _self.Node && !_heardBeforeFirstView.Contains(node))];
 
+    /// <summary>Whether this replica has a roster, or has heard from a node with one.</summary>
+    public bool KnowsOfRoster => log.View.Roster is not null || _hasSeenRoster;
+
     // R15: with a roster, the members and the limits in the configuration no longer matter.
     private bool UsesRoster => KnowsOfRoster || _options.IsJoining;
-
-    private bool KnowsOfRoster => log.View.Roster is not null || _hasSeenRoster;
 
     private IReadOnlyList<Setting> Agreed => UsesRoster ? _options.AgreedWithRoster : _options.Agreed;
 
@@ -70,7 +71,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     {
         // R11: the lost events may have held the view that fits, and the replica needs its peers to start over.
         if (!log.HasView || service.DataLoss is not null) return;
-        service.Mismatch = DataMismatch.Find(log.View, Describe(log.Cluster), _options);
+        service.Mismatch = context.Founding?.Superseded ?? DataMismatch.Find(log.View, Describe(log.Cluster), _options);
         if (service.Mismatch is not null)
             context.Log(LogEvents.ClusterMismatch, $"{_self} cannot join the cluster: {service.Mismatch}");
     }
@@ -97,6 +98,10 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         if (!log.HasView) _heardBeforeFirstView.Add(header.From.Node);
         return IsWellFormed(header.From, message);
     }
+
+    /// <summary>Whether a node of another cluster has addressed this one by its roster.</summary>
+    public bool IsListedByOtherCluster(Header header) =>
+        header.IsReadable && header.To == _self.Node && header.Cluster != log.Cluster && HasRoster(header);
 
     private bool IsWellFormed(MemberId from, PeerMessage message)
     {

@@ -70,6 +70,9 @@ public sealed class DataFolder : IDisposable
     /// <summary>Whether the cluster keeps the default key and value limits of 0.1.1. Thread-safe.</summary>
     internal bool HasSmallLimits => _hasSmallLimits;
 
+    /// <summary>R12: why the replica has given way to another cluster in an earlier run; null if it has not.</summary>
+    internal string? Superseded { get; private set; }
+
     /// <summary>What was quarantined at this start, and why; null if nothing was.</summary>
     public string? Notice { get; private set; }
 
@@ -156,6 +159,7 @@ public sealed class DataFolder : IDisposable
                     if (folder.Notice is null) throw;
                 }
 
+                folder.Superseded = SupersededFile.Read(folder);
                 return folder;
             }
             catch
@@ -178,12 +182,16 @@ public sealed class DataFolder : IDisposable
     /// R11: moves the files into <c>retired-N</c> and starts over under a new incarnation. Only the newest few retired
     /// directories are kept, because the peers have all committed data. The journal must not be in use.
     /// </summary>
-    public void Retire()
+    public void Retire() => RetireFor(_cluster);
+
+    /// <summary>The same, for a new incarnation that belongs to this cluster.</summary>
+    internal void RetireFor(Guid cluster)
     {
         DurableFiles.CreateDirectory(Path);
         // A concurrent check for deleted files could otherwise hold the file lock briefly.
         lock (_using) _lock = _lock.Renew();
         _retirement.Retire(Owner);
+        _cluster = cluster;
         Create();
     }
 

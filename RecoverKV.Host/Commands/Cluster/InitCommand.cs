@@ -202,10 +202,6 @@ internal sealed class InitCommand
             Print("prometheus", ClusterDirectory.Prometheus, directory.PrometheusFile, "the job for Prometheus");
         if (directory.PathOf(InitArchive.Keys) is var keys && plan.IsNewCluster && File.Exists(keys))
             Print("archive", "archive", keys, "the archive's key, without which nothing can be restored");
-        if (plan.GrowsSingleNode is { } founder)
-            _terminal.Error.WriteLine(
-                $"{Failures.Prefix}warning: {founder.Node} would form a new cluster if it lost its disk; once the new "
-                + "nodes have joined, replace `members` in its node.conf with `address` and `join`");
         if (JsonOutput.IsRequested(parsed)) return;
         var profile = parsed.GetValue(_makeDefault) ? "" : $" --profile {Path.Combine(path, ClusterDirectory.Admin)}";
         _terminal.Out.WriteLine();

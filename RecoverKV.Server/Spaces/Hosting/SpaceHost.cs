@@ -25,6 +25,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     private readonly ConcurrentDictionary<Guid, (ReplicaRunner Runner, Task Run)> _runners = [];
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _hosting;
     private readonly Wakeup _wakeup = new();
     private readonly Lazy<SpaceLinks> _links;
     private readonly NodeCalls _calls;
@@ -59,7 +60,8 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
             FellSilent = CheckPeers,
         });
         Catalogue.Changed += _wakeup.Signal;
-        _running = Task.Run(() => Task.WhenAll(RunAsync(_stop.Token), Sweeper.RunAsync(_stop.Token)));
+        _hosting = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, node.Superseded);
+        _running = Task.Run(() => Task.WhenAll(RunAsync(_hosting.Token), Sweeper.RunAsync(_hosting.Token)));
     }
 
     /// <summary>The space that has the node's port and the catalogue.</summary>
@@ -214,6 +216,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         await StopAsync(isGraceful: false);
         await DefaultSpace.DisposeAsync();
         if (_links.IsValueCreated) Links.Dispose();
+        _hosting.Dispose();
         _stop.Dispose();
     }
 
@@ -240,7 +243,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
     {
         // The default space locks the data directory first.
         await Default.Started.WaitAsync(stop);
-        if (await Default.Current!.JoinsOtherClusterAsync(stop)) return;
+        if (Default.Current!.IsSuperseded || await Default.Current.JoinsOtherClusterAsync(stop)) return;
         Catalogue.Load(Default.Current!.Cluster);
         _loaded.SetResult();
         var (seen, announcing) = (new LocalCatalogue.Copy(Planning.Catalogue.Empty, Guid.Empty), Task.CompletedTask);

@@ -538,4 +538,12 @@ internal enum InjectedBugs
     /// <summary>R8: a node whose link is slow is a candidate like any other.</summary>
     [Replace("ElectionTimer", "!log.IsInSync || uplink.Rate > 0", "!log.IsInSync")]
     SlowSequencerReturns,
+
+    /// <summary>R12: a node goes on with its own cluster beside the one that lists it.</summary>
+    [Replace("SecondCluster", "message is Hello", "true")]
+    SecondClusterServes,
+
+    /// <summary>R12: a node founds a cluster although one has addressed it.</summary>
+    [Replace("Voter", "identity.KnowsOfRoster", "false")]
+    ListedNodeFounds,
 }
