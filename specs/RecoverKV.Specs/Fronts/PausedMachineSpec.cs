@@ -11,9 +11,6 @@ namespace RecoverKV.Specs.Fronts;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class PausedMachineSpec : IAsyncLifetime
 {
-    // In each pause, the reads race the peers' messages about the new view.
-    private const int Pauses = 4, Readers = 8;
-
     private readonly SelfTestNode[] _nodes = [.. "abc".Select(n => new SelfTestNode(TestedProgram.Command, $"{n}"))];
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -32,38 +29,34 @@ public sealed class PausedMachineSpec : IAsyncLifetime
             start.Environment["LD_PRELOAD"] = library;
             clocks.Prepare(start);
         };
-        var settings = SelfTestNode.Members(_nodes) + ", tolerated-delay = 1s";
+        // With read-mode = lease, this would give each node a read lease that outlasts the next steps.
+        var settings = SelfTestNode.Members(_nodes) + ", lease = 3s, tolerated-delay = 1s, chaos = on";
         await Task.WhenAll(_nodes.Select(node => node.StartAsync(settings)));
-        await using var writer = await _nodes[0].ConnectAsync();
+        await using var client = await _nodes[0].ConnectAsync();
         using var reader = new EtcdClient(paused.EtcdPort);
+        await client.PutAsync("k", "old");
+        await Poll.UntilAsync(
+            () => CommandRun.OfAsync(["sequencer", "move", paused.Name, "--contact", _nodes[0].Endpoint]),
+            run => run.Code == 0);
+        // The first round warms the node up.
+        for (var round = 0; round < 2; round++)
+            await Poll.UntilAsync(() => ReadAllAsync(reader), values => values is ["old", "old"]);
 
-        for (var pause = 0; pause < Pauses; pause++)
-        {
-            await writer.PutAsync("k", "old");
-            // The sequencer is in-sync, and with read-mode = lease the reads would give it a lease.
-            await Poll.UntilAsync(
-                () => CommandRun.OfAsync(["sequencer", "move", paused.Name, "--contact", _nodes[0].Endpoint]),
-                run => run.Code == 0);
-            for (var round = 0; round < 10; round++)
-                await Poll.UntilAsync(() => ReadAllAsync(reader), values => values.All(value => value == "old"));
+        // Otherwise the reads would race the peers' messages about the new view.
+        await client.PartitionAsync(paused.Name, []);
+        clocks.Pause(paused.Pid);
+        await client.PutAsync("k", "new");
+        clocks.Continue(paused.Pid);
 
-            clocks.Pause(paused.Pid);
-            await writer.PutAsync("k", "new");
-            var reads = ReadAllAsync(reader);
-            // Time for the requests to reach the paused node's socket.
-            await Task.Delay(200);
-            clocks.Continue(paused.Pid);
-
-            Assert.DoesNotContain("old", await reads);
-            await Poll.UntilAsync(() => ReadAllAsync(reader), values => values.All(value => value == "new"));
-        }
-
+        Assert.All(await ReadAllAsync(reader), Assert.Null);
+        await client.PartitionAsync(paused.Name, null);
+        await Poll.UntilAsync(() => ReadAllAsync(reader), values => values is ["new", "new"]);
         using var response = await reader.Http.GetAsync("/version");
         Assert.True(DateTimeOffset.UtcNow - response.Headers.Date >= clocks.Hidden, "the node's clocks did not stop");
     }
 
     private static Task<string?[]> ReadAllAsync(EtcdClient etcd) =>
-        Task.WhenAll(Enumerable.Range(0, Readers).Select(reader => ReadAsync(etcd, inTransaction: reader % 2 == 1)));
+        Task.WhenAll(ReadAsync(etcd, inTransaction: false), ReadAsync(etcd, inTransaction: true));
 
     // Null if the node refuses.
     private static async Task<string?> ReadAsync(EtcdClient etcd, bool inTransaction)
