@@ -558,6 +558,8 @@ internal static class HelpTopics
             The user root must exist, and is granted the role root if it lacks it. Afterwards, only status and the
             member list are available without a user. The command refuses to lock you out: the user of your login or
             client certificate must have the role root. If you have neither, such a user must have a password.
+
+            The default space refuses while another key space has no authentication. Enable it there first.
             """,
             "recoverkv auth enable"),
         "auth disable" => new(
@@ -665,8 +667,8 @@ internal static class HelpTopics
             Copies all keys at one revision, with their revisions, versions and leases, and compares the copy with etcd.
             The new cluster continues above etcd's revision. Stop etcd's writers first: later writes are not copied.
 
-            Roles and users are copied without passwords. Set those with `user passwd`, then run `auth enable`.
-            `restore` reads a snapshot of etcd, which has the passwords.
+            Authentication stays as it is in etcd. Only the user of --user keeps its password; set the others with
+            `user passwd`, or root's with `auth reset-root`. `restore` reads a snapshot of etcd, which has them all.
 
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. Existing data is
             never overwritten. To read a file into a running cluster, use `load`.
