@@ -62,7 +62,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         {
             try
             {
-                return await OwnThread.Run(work).WaitAsync(patience, stop);
+                return await OwnThread.Run(work, CancellationToken.None).WaitAsync(patience, stop);
             }
             catch (BadBackupException e) when (call.Source is null)
             {
