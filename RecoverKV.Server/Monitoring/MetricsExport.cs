@@ -18,16 +18,20 @@ internal sealed class MetricsExport : IDisposable
     /// <summary>The name of the meter of .NET.</summary>
     public const string RuntimeMeterName = "System.Runtime";
 
+    /// <summary>The certificate that gets the series of all key spaces by default.</summary>
+    private const string PrometheusClient = "prometheus";
+
     private readonly NodeStore _node;
     private readonly NodeGauges _gauges;
     private readonly SpaceGauges? _spaces;
+    private readonly KeySpaces? _pool;
     private readonly PrometheusPage _page;
     private readonly OtlpExport? _otlp;
 
     public MetricsExport(NodeStore node, Meter meter, KeySpaces? spaces = null)
     {
         var settings = node.Settings;
-        (_node, _gauges) = (node, new NodeGauges(node, meter));
+        (_node, _pool, _gauges) = (node, spaces, new NodeGauges(node, meter));
         if (spaces is not null) _spaces = new SpaceGauges(spaces, meter);
         if (settings.Otlp.Endpoint is not null) _otlp = new OtlpExport(settings, IsExported, RefreshAsync);
         _page = new PrometheusPage(settings.Self.Node.Name, IsExported);
@@ -54,7 +58,7 @@ internal sealed class MetricsExport : IDisposable
     private async Task ScrapeAsync(HttpContext http, bool isEtcdPort)
     {
         await RefreshAsync();
-        var (response, showsSpaces) = (http.Response, ShowsSpaces(http, isForTenants: isEtcdPort));
+        var (response, showsSpaces) = (http.Response, ShowsSpaces(http, isEtcdPort));
         var text = Encoding.UTF8.GetBytes(_page.Read(tags => showsSpaces || !tags.Any(SpaceGauges.NamesTenant)));
         (response.ContentType, response.Headers.Vary) = ("text/plain; version=0.0.4; charset=utf-8", "Accept-Encoding");
         var compresses = !isEtcdPort
@@ -64,13 +68,18 @@ internal sealed class MetricsExport : IDisposable
         await (gzip ?? response.Body).WriteAsync(text, http.RequestAborted);
     }
 
-    private bool ShowsSpaces(HttpContext http, bool isForTenants)
+    private bool ShowsSpaces(HttpContext http, bool isEtcdPort)
     {
+        var client = http.Connection.ClientCertificate is { } shown ? Principal.Of(shown).Name : null;
         if (_node.Settings.Http.MetricsClients is [_, ..] names)
-            return http.Connection.ClientCertificate is { } shown && names.Contains(Principal.Of(shown).Name);
+            return names.Contains(client) || !isEtcdPort && names.Contains("*");
         // A spare, or a node that is not in sync, cannot tell whether authentication is enabled.
-        return !isForTenants || _gauges.Status is { IsServing: true } or { Mode: NodeMode.Ready }
-            && !_node.Current!.Access.State.IsEnabled;
+        if (isEtcdPort)
+            return _gauges.Status is { IsServing: true } or { Mode: NodeMode.Ready }
+                && !_node.Current!.Access.State.IsEnabled;
+        // A spare has no users of the default space, so those of its replicas count too.
+        return client == PrometheusClient
+            || _pool?.Host.All.Any(space => space.Store.Current?.Access.State.IsEnabled == true) != true;
     }
 
     private Task RefreshAsync() => Task.WhenAll(_gauges.RefreshAsync(), _spaces?.RefreshAsync() ?? Task.CompletedTask);

@@ -86,7 +86,7 @@ public sealed class SpaceOperationsSpec
     [Fact]
     public async Task With_authentication_nothing_that_a_tenant_can_read_names_another()
     {
-        using var certificates = new TestCertificates("node1", "node2");
+        using var certificates = new TestCertificates("node1", "node2", "prometheus");
         await using var pool = await TestPool.StartAsync(
             1, 1,
             node => $"{certificates.Settings(node, "optional")}\nauth.initial-root = client, etcd.tls = on\n"
@@ -95,7 +95,9 @@ public sealed class SpaceOperationsSpec
         await pool.CreateAsync("secret", replicas: 2);
         var (plain, listed) = (pool["node1"].Server.Store.Settings, pool["node2"].Server.Store.Settings);
 
-        Assert.Contains("secret", await GetAsync(plain.Http.Port, "/metrics"));
+        Assert.Contains("secret", await GetAsync(plain.Http.Port, "/metrics", "prometheus"));
+        Assert.DoesNotContain("secret", await GetAsync(plain.Http.Port, "/metrics"));
+        Assert.DoesNotContain("secret", await GetAsync(plain.Http.Port, "/metrics", "node2"));
         Assert.DoesNotContain("secret", await GetAsync(plain.Etcd.Port, "/metrics"));
         Assert.Contains("space=\"default\"", await GetAsync(plain.Etcd.Port, "/metrics"));
         foreach (var port in new[] { listed.Http.Port, listed.Etcd.Port })
