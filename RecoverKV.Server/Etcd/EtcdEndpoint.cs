@@ -82,8 +82,9 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
             : endpoint._api.ServeAsync(http);
 
         string? Select(HttpContext http, KeySpaces pool) =>
-            (domain == "." ? null : SpaceHostNames.SpaceOf(http, domain))
-            ?? (pool.Host.ForwardsDefault && http.Request.Path != "/metrics" ? Client.SpaceName.Default : null);
+            domain != "." && SpaceHostNames.SpaceOf(http, domain) is { } name and not Client.SpaceName.Default ? name
+            : pool.Host.ForwardsDefault && http.Request.Path != "/metrics" ? Client.SpaceName.Default
+            : null;
     }
 
     /// <inheritdoc/>

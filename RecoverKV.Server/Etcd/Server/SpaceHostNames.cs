@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
-using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Hosting;
 
 namespace RecoverKV.Server.Etcd;
@@ -9,13 +8,12 @@ namespace RecoverKV.Server.Etcd;
 /// <summary>Tells from the host name of a call which key space it is for.</summary>
 internal static class SpaceHostNames
 {
-    /// <summary>The space that NAME.DOMAIN selects; null for the default space.</summary>
+    /// <summary>The space that NAME.DOMAIN selects; null for any other host name.</summary>
     /// <param name="http">The call. Its authority comes first, because a proxy may use one connection for several
     /// names.</param>
     /// <param name="domain">The domain, with a leading dot.</param>
     public static string? SpaceOf(HttpContext http, string domain) =>
-        (LabelBefore(http.Request.Headers.Host, domain) ?? LabelBefore(ServerNameOf(http), domain))
-        is not SpaceName.Default and var space ? space : null;
+        LabelBefore(http.Request.Headers.Host, domain) ?? LabelBefore(ServerNameOf(http), domain);
 
     /// <summary>Why a node without a domain must not serve a call from the default space: its host name begins with
     /// the name of another space, and is not known as a node's. Otherwise null.</summary>
