@@ -92,7 +92,7 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         PoolCommand.FindCopies find => _queries.FindCopiesAsync(find),
         PoolCommand.Update update => new SpaceUpdate(host, controller).RunAsync(update),
         PoolCommand.Delete delete => new SpaceDeletion(host, controller).RunAsync(delete),
-        PoolCommand.Revive revive => rescue.RunAsync(revive),
+        PoolCommand.Revive revive => rescue.RunAsync(revive, principal),
         PoolCommand.Move or PoolCommand.Drain or PoolCommand.Undrain or PoolCommand.Vacate or PoolCommand.Rebalance =>
             new ReplicaMoves(host, controller).RunAsync(command),
         // Create, and the steps of a restore.

@@ -144,7 +144,7 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
             space.Replaces == Guid.Empty ? [] : [Displace(survey, space, StoreState.Replaced, begun.Erases)]);
     }
 
-    private NodeCall.Prepare PrepareOf(Guid space, PoolCommand.Choices setup, Principal principal) => new(
+    public NodeCall.Prepare PrepareOf(Guid space, PoolCommand.Choices setup, Principal principal) => new(
         space, 0, setup.Administrator, setup.PasswordHash, Host.Root.IsAuthEnabled,
         principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
 

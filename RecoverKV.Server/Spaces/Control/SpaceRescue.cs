@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Spaces.Hosting;
@@ -43,7 +44,8 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
             {
                 try
                 {
-                    await RunAsync(new PoolCommand.Adopt(name) { Token = Host.NewId(), SpaceId = Host.NewId() });
+                    var command = new PoolCommand.Adopt(name) { Token = Host.NewId(), SpaceId = Host.NewId() };
+                    await RunAsync(command, Principal.Node);
                 }
                 catch (Exception e) when (!Controller.Stopping.IsCancellationRequested)
                 {
@@ -53,9 +55,9 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         }
     }
 
-    public Task<PoolResult> RunAsync(PoolCommand.Revive command) => command.IsDryRun
+    public Task<PoolResult> RunAsync(PoolCommand.Revive command, Principal principal) => command.IsDryRun
         ? DryRunAsync(command with { SpaceId = Host.NewId() })
-        : Controller.Creations.RunAsync(command.SpaceId, () => ReviveAsync(command));
+        : Controller.Creations.RunAsync(command.SpaceId, () => ReviveAsync(command, principal));
 
     private async Task<PoolResult> DryRunAsync(PoolCommand.Revive command)
     {
@@ -66,7 +68,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         return DryRunResult(new(displaced, source, displaced is null ? null : survey.KeptUntil), disk, space.Warnings);
     }
 
-    private async Task<PoolResult> ReviveAsync(PoolCommand.Revive command)
+    private async Task<PoolResult> ReviveAsync(PoolCommand.Revive command, Principal principal)
     {
         // The new record stops the old replicas. Spares leave their former pool only for a command that is valid.
         await Controller.EditAsync(
@@ -79,7 +81,7 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         if (space.Phase == SpacePhase.Open) return SpaceCreation.ResultOf(survey, space);
         try
         {
-            return await FinishAsync(command, space, survey);
+            return await FinishAsync(command, principal, space, survey);
         }
         catch (SpaceException)
         {
@@ -106,7 +108,8 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
         if (erases || !source.IsKept) yield return source.Retire(survey, StoreState.Replaced, erases);
     }
 
-    private async Task<PoolResult> FinishAsync(PoolCommand.Revive command, SpaceRecord space, PoolSurvey survey)
+    private async Task<PoolResult> FinishAsync(
+        PoolCommand.Revive command, Principal principal, SpaceRecord space, PoolSurvey survey)
     {
         var orphan = SourceOf(survey, space);
         var found = orphan is null ? [] : await InspectAsync(orphan);
@@ -125,8 +128,11 @@ internal sealed class SpaceRescue(IPoolNode host, PoolController controller, Act
 
         var findings = new Revival.Findings([.. found.Select(one => one.Node)], newest.Members, best.Figures, note);
         await Controller.EditAsync(now => _creation.NewSpace(space.Id) is { Nodes: [] } one ? [Place(now, one)] : []);
-        var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null)
+        var prepare = _creation.PrepareOf(space.Id, default, principal) with
         {
+            // `auth enable` does not check kept data.
+            NeedsAuth = Host.Root.IsAuthEnabled && command is PoolCommand.Undo { RestoresUsers: false },
+            Bump = bump,
             Source = new(old, newest.View),
             EndsLeases = true,
             WorkingBytes = 2 * best.Figures.MaxFileBytes,

@@ -76,7 +76,11 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
     {
         if (call.Administrator is null && (!call.NeedsAuth || await client.IsAuthEnabledAsync(cancellation))) return;
         var name = call.Administrator ?? call.Creator ?? throw new SpaceException(
-            SpaceError.Invalid, "the pool has authentication enabled, so the space needs an administrator (--admin)");
+            SpaceError.Invalid,
+            call.Source is null
+                ? "the pool has authentication enabled, so the space needs an administrator (--admin)"
+                : "the pool has authentication enabled, but this data has none; log in with a client certificate, "
+                    + "which becomes its administrator, or bring it back open with --restore-users");
         await SpaceUsers.EnableAsync(client, name, call.Hash, cancellation);
     }
 

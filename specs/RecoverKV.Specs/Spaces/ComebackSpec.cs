@@ -2,6 +2,8 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Archive;
+using RecoverKV.Specs.Fronts;
+using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Spaces;
 
@@ -100,6 +102,22 @@ public sealed class ComebackSpec : IDisposable
             await Assert.ThrowsAsync<AuthenticationFailedException>(
                 async () => await (await pool.ConnectAsync(space)).GetAsync("k"));
         }
+    }
+
+    [Fact]
+    public async Task An_open_space_that_was_deleted_before_auth_enable_comes_back_open_only_on_request()
+    {
+        await using var pool = await TestPool.StartAsync(1);
+        await (await pool.CreateAsync("a")).PutAsync("k", "v");
+        await pool.Admin.DeleteSpaceAsync("a", "a");
+        await NodeWithUsers.EnableAsync(pool.Admin);
+        var undo = $"space undo a --contact {pool.Endpoints} --timeout 60 --user root --password-file -".Split(' ');
+
+        var refused = await CommandRun.OfAsync(undo, NodeWithUsers.Password);
+        Assert.True(refused.Code != 0 && refused.Error.Contains("this data has none"), $"{refused}");
+
+        Assert.Equal(0, (await CommandRun.OfAsync([.. undo, "--restore-users"], NodeWithUsers.Password)).Code);
+        Assert.Equal("v", (await (await pool.ConnectAsync("a")).GetAsync("k")).Text);
     }
 
     [Theory]
