@@ -64,7 +64,7 @@ public sealed partial class BoundariesSpec
             ("Importing", "Common Etcd"),
             ("Backups", "Common Archive Spaces"),
             ("Spaces/Fronts", "Web Store Spaces Etcd Http"),
-            (".", "Common Web Store Archive Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts"),
+            (".", "Common Web Store Archive Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts Backups"),
             ("Hosting", "."),
             ("Testing", "."),
         ],
