@@ -651,7 +651,7 @@ internal static class HelpTopics
         "archive verify" => new(
             """
             Loads a snapshot into memory, replays the log after it, and compares the digests that the cluster recorded.
-            It names each bad object and each hole, and the exit code is then 3. Without --space, it verifies all spaces.
+            It names each bad object and each hole, and the exit code is then 3. Without --space, it checks all spaces.
             """,
             "recoverkv archive verify s3://backups/kv --key-file archive.keys",
             "recoverkv archive verify s3://backups/kv --space team-a"),

@@ -35,7 +35,8 @@ internal static class PoolRestore
             try
             {
                 var copy = await source.ReadAsync(space, temporary, token);
-                written.Enqueue((await OwnThread.Run(() => pool.Write(space, nodes[space.Id], copy), token), copy));
+                var record = await OwnThread.Run(() => pool.Write(space, nodes[space.Id], copy), token);
+                written.Enqueue((record with { FormerClusters = UserLineage.ClustersOf(space, recorded.All) }, copy));
             }
             catch (Exception e) when (e is ArchiveException or BadBackupException)
             {

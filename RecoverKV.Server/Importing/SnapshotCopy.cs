@@ -101,7 +101,9 @@ internal sealed class SnapshotCopy
             _index.Revision, _index.Current.Count, digest, 0, 0, _index.Compacted, _leases.All.Count,
             LastChange: _index.History.Count, Access: _users.State.Records.Count);
         _report("verifying the copy", 0);
-        Backup.Finish(file, new BackupInfo(Guid.Empty, at, totals, FrameSize));
+        // A cluster of etcd has members. An export has none, and restoring it is no move.
+        var cluster = _database.HasEmpty(EtcdLayout.Members) ? BackupInfo.Exported : Guid.Empty;
+        Backup.Finish(file, new BackupInfo(cluster, at, totals, FrameSize));
     }
 
     private KeyRecord Read(VersionPlace place, bool isCurrent)

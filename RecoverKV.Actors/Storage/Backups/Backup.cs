@@ -16,6 +16,9 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
 internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
+    /// <summary>Stands for the cluster of a file from <c>export</c>, which does not record one.</summary>
+    public static Guid Exported => Guid.AllBitsSet;
+
     /// <summary>Whether it was converted from the data of etcd.</summary>
     public bool IsFromEtcd => Cluster == Guid.Empty;
 

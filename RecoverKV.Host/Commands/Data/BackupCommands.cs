@@ -162,11 +162,14 @@ internal static class BackupCommands
     /// <summary>A backup in one line.</summary>
     public static string Describe(BackupInfo info) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{info.Totals.Keys} keys of {(info.Cluster == Guid.Empty ? "etcd" : $"store {info.Cluster:D}")} "
+        $"{info.Totals.Keys} keys of {OriginOf(info)} "
         + $"at uid {info.At}, revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}")
         // The first record is the auth switch.
         + (info.Totals.Access > 1 ? ", with users and roles" : "")
         + (info.Roster is null ? "" : $", of the members {string.Join(',', RecordedNodes(info, observers: false))}");
+
+    private static string OriginOf(BackupInfo info) =>
+        info.IsFromEtcd ? "etcd" : info.Cluster == BackupInfo.Exported ? "an export" : $"store {info.Cluster:D}";
 
     private static IEnumerable<string> RecordedNodes(BackupInfo info, bool observers) =>
         (info.Roster?.Nodes ?? []).Where(node => node.IsObserver == observers)

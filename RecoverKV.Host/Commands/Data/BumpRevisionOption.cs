@@ -35,6 +35,6 @@ internal sealed class BumpRevisionOption
         terminal.Error.WriteLine(
             $"{Failures.Prefix}the new cluster continues from revision {start.Totals.Revision} and uid {start.At}"
             + (edit.Bump > 0 ? "; earlier revisions are compacted" : ""));
-        if (bump.Warning is { } warning) Warnings.Print(terminal, [warning]);
+        if (bump.WarningOf(edit) is { } warning) Warnings.Print(terminal, [warning]);
     }
 }

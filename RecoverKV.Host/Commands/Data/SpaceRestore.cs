@@ -40,9 +40,12 @@ internal sealed class SpaceRestore(
         change = await PoolChange.PlanAsync(client, command, cancellation);
 
         var id = input.Info.Cluster;
+        var edit = _bump.EditOf(
+            input.Info, [change.Plan.Removed?.Figures, .. pool.FiguresOf(space.Name), .. input.Archived ?? []],
+            isMove: input.Info.IsFromEtcd && !space.Replaces);
         var isForeign = space.Replaces && !pool.IsInLineage(space.Name, id);
         List<string> warnings = [.. change.Warnings];
-        if (_bump.Warning is { } warning) warnings.Add(warning);
+        if (_bump.WarningOf(edit) is { } warning) warnings.Add(warning);
         if (isForeign) warnings.Add($"the source is another store, and not a known predecessor of {space.Name}");
         change = change with { Warnings = warnings };
         var summary = change.Summary with { Source = new(pool.NameOf(id), id, input.Info.Totals.Keys, input.Origin) };
@@ -52,9 +55,6 @@ internal sealed class SpaceRestore(
         if (!IsConfirmed) await EvictionGuard.AskAsync(terminal, change.Plan, cancellation);
 
         await using var file = File.OpenRead(input.File);
-        var edit = _bump.EditOf(
-            input.Info, [change.Plan.Removed?.Figures, .. pool.FiguresOf(space.Name), .. input.Archived ?? []],
-            isMove: input.Info.IsFromEtcd && !space.Replaces);
         command = change.RestoreOf(input.FileBytes) with { KeepsLeases = edit.KeepsLeases };
         var result = await client.UploadAsync(command, file, edit.Bump, cancellation);
         result = await change.AddCopiesAsync(result, client, cancellation);

@@ -48,6 +48,11 @@ internal readonly record struct RevisionBump(long? Given)
             + "tokens will repeat; without --bump-revision they do not",
     };
 
+    /// <summary>The same, or the risk of a move from etcd.</summary>
+    public string? WarningOf(RestoreEdit edit) => Warning ?? (edit.Bump > 0 ? null
+        : "as in a move from etcd, the revision and the leases are kept. If writes were taken after this snapshot, "
+            + "revisions and fencing tokens will repeat; --bump-revision prevents that");
+
     /// <summary>What to add to the revision and the uid of some data, so that they are above all that clients can have
     /// seen.</summary>
     /// <remarks>A lost store cannot be asked how far it got. But no store takes a million writes a second, so none has

@@ -56,6 +56,9 @@ internal sealed class BoltReader
     /// <summary>The share of the pages that have been read.</summary>
     public double Progress => (double)_pagesRead / Meta.Pages;
 
+    /// <summary>Whether a bucket exists, and has no items.</summary>
+    public bool HasEmpty(string bucket) => _buckets.ContainsKey(bucket) && !Items(bucket).Any();
+
     /// <summary>The items of a bucket, in the order of their keys.</summary>
     public IEnumerable<BoltItem> Items(string bucket) => !_buckets.TryGetValue(bucket, out var found)
         ? throw new FormatException($"it has no bucket \"{bucket}\"")

@@ -5,13 +5,13 @@ namespace RecoverKV.Server.Etcd.Snapshots;
 /// <summary>The buckets and keys of etcd's database, which are the same from 3.4 to 3.7.</summary>
 internal static class EtcdLayout
 {
-    public const string Keys = "key", Meta = "meta", Leases = "lease", Alarms = "alarm";
+    public const string Keys = "key", Meta = "meta", Leases = "lease", Alarms = "alarm", Members = "members";
     public const string Auth = "auth", Users = "authUsers", Roles = "authRoles";
 
     private const int RevisionBytes = 17;
 
     /// <summary>Buckets that etcd's restore fills.</summary>
-    public static IReadOnlyList<string> OfCluster { get; } = [Alarms, "cluster", "members", "members_removed"];
+    public static IReadOnlyList<string> OfCluster { get; } = [Alarms, "cluster", Members, "members_removed"];
 
     public static byte[] CompactionFinished { get; } = [.. "finishedCompactRev"u8];
 

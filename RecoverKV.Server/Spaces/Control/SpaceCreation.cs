@@ -68,9 +68,6 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
         var space = survey.NewRecord(command, SpacePhase.Restoring).WithSettingsOf(old);
         space = survey.WithOptions(space, options) with { Replaces = old.Id, ReplacedFigures = best.Figures };
         if (!command.RestoresUsers) space = space.WithUsersOf(old, survey);
-        string[] notes = best.Figures is null && !command.RestoresUsers
-            ? [$"no replica of {old.Name} runs; unless one can be read, the space gets the users of the backup"]
-            : [];
         placement.Release(old);
         plan.Disk.Retire(store, command.Erases);
         plan.Removed = (store, command.Erases ? null : survey.KeptUntil);
@@ -80,8 +77,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
             [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && (!grows || placement.Fits(space, node)))];
         return !grows && kept.Length <= count && count <= old.Target.Length
             && placement.Repair(space, kept, old.Target, count, best.UsedBytes) is [_, ..] nodes
-                ? space with { Nodes = nodes, Warnings = [.. Placement.Shortage(nodes, count) ?? [], .. notes] }
-                : space with { Nodes = placement.Resize(space with { Nodes = kept }, count), Warnings = notes };
+                ? space with { Nodes = nodes, Warnings = Placement.Shortage(nodes, count) }
+                : space with { Nodes = placement.Resize(space with { Nodes = kept }, count) };
     }
 
     private Task<PoolResult> StepAsync(
@@ -197,7 +194,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
         SpaceRecord Open(PoolSurvey survey, SpaceRecord opened)
         {
             var first = response.Replica is { Epoch: > 0 } told ? told : survey.BestReportOf(opened);
-            foreach (var warning in opened.Warnings ?? []) Controller.Warn(opened.Name, warning);
+            var warnings = response.Warning is { } text ? [.. opened.Warnings ?? [], text] : opened.Warnings;
+            foreach (var warning in warnings ?? []) Controller.Warn(opened.Name, warning);
             return opened with
             {
                 Phase = SpacePhase.Open,
@@ -207,6 +205,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
                 ExpectedBytes = null,
                 InheritsNoUsers = false,
                 StartsEmpty = false,
+                UsersOf = opened.UsersOf == Guid.Empty ? response.Predecessor : opened.UsersOf,
+                Warnings = warnings,
             };
         }
     }

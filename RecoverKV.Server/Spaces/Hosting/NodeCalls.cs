@@ -27,7 +27,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     private readonly Lock _inspecting = new();
 
     // A new controller asks again while the work for the previous one may still run.
-    private readonly ConcurrentDictionary<Guid, Lazy<Task<ReplicaReport?>>> _foundings = [];
+    private readonly ConcurrentDictionary<Guid, Lazy<Task<NodeResponse>>> _foundings = [];
     private readonly SpaceBackups _backups = new(host);
     private readonly NodeReporter _reporter = new(host);
     private long _inspectionTicks;
@@ -113,7 +113,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 return new NodeResponse { Data = await _backups.ServeAsync(backup.Space, backup.Data) };
             case NodeCall.Prepare prepare:
                 await AwaitRecordAsync(prepare.Space);
-                return new NodeResponse { Replica = await PrepareAsync(prepare) };
+                return await PrepareAsync(prepare);
         }
 
         return null;
@@ -140,9 +140,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     {
         try
         {
-            var users = host.Catalogue.Current.IsCurrent(space) && host.Find(space.Id) is { IsMember: true } replica
-                ? replica.Node.Access.State
-                : (await InspectAsync(new(space, null), makesRoom: false))?.Users;
+            var users = space.Id != Guid.Empty && !host.Catalogue.Current.IsCurrent(space)
+                ? (await InspectAsync(new(space, null), makesRoom: false))?.Users
+                : host.Find(space.Id) is { IsMember: true } replica ? replica.Node.Access.State : null;
             return new NodeResponse { Users = users?.Records.Values.ToArray() };
         }
         catch (Exception e) when (!stop.IsCancellationRequested)
@@ -151,7 +151,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         }
     }
 
-    private async Task<ReplicaReport?> PrepareAsync(NodeCall.Prepare call)
+    private async Task<NodeResponse> PrepareAsync(NodeCall.Prepare call)
     {
         try
         {

@@ -17,14 +17,16 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
             ? space
             : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
 
-    /// <summary>Returns the report of this node's replica; null if the space is already open.</summary>
-    public async Task<ReplicaReport?> RunAsync(CancellationToken stop)
+    /// <summary>The response has the report of this node's replica, unless the space is already open.</summary>
+    public async Task<NodeResponse> RunAsync(CancellationToken stop)
     {
-        if (Space.Phase == SpacePhase.Open) return null;
+        if (Space.Phase == SpacePhase.Open) return new NodeResponse();
         var data = host.Catalogue.DirectoryOf(Space);
         var source = call.Source is null ? data : host.Catalogue.DirectoryOf(call.Source.Space);
         var bytes = Space.Phase == SpacePhase.Restoring ? await SpaceFiles.MeasureAsync(source, stop) : 0;
-        if (Space.Phase == SpacePhase.Restoring) await RestoreAsync(source, data, Formation.Patience(bytes), stop);
+        var (_, predecessor, warning) = Space.Phase == SpacePhase.Restoring
+            ? await RestoreAsync(source, data, Formation.Patience(bytes), stop)
+            : new PresentUsers();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(Formation.Patience(bytes));
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
@@ -35,27 +37,27 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         await using var client = await replica.Store.ConnectAsync(Principal.Node, limit.Token);
         await SecureAsync(client, limit.Token);
         await AwaitMembersAsync(client, await RecordRosterAsync(client, limit.Token), bytes, stop);
-        return await replica.ReportAsync();
+        return new NodeResponse { Replica = await replica.ReportAsync(), Predecessor = predecessor, Warning = warning };
     }
 
-    private async Task RestoreAsync(string source, string data, TimeSpan patience, CancellationToken stop)
+    private async Task<PresentUsers> RestoreAsync(string source, string data, TimeSpan patience, CancellationToken stop)
     {
-        if (await OnDiskAsync(() => Directory.Exists(data))) return;
+        if (await OnDiskAsync(() => Directory.Exists(data))) return new();
         var backup = call.Source is null
             ? await OnDiskAsync(() => SpaceFiles.Verify(data, host.Settings, call.Memory))
             : null;
         var edit = backup is null || call.Reached is null
             ? new RestoreEdit(call.Bump, KeepsLeases: !call.EndsLeases)
             : new RevisionBump().EditOf(backup, [call.Reached]);
-        var users = await PresentUsers.ForAsync(host, Space, call, backup?.Cluster ?? Guid.Empty, stop);
-        edit = edit with { Users = users };
-        await OnDiskAsync(() =>
+        var present = await PresentUsers.FindAsync(host, Space, call, backup?.Cluster ?? Guid.Empty, stop);
+        edit = edit with { Users = present.Users };
+        return await OnDiskAsync(() =>
         {
             host.Disk.MakeRoom(Math.Max(call.WorkingBytes, SpaceFiles.SizeOf(source)));
             using var claim = host.Memory.Open();
             if (backup is not null) SpaceFiles.Restore(data, host.Settings, backup, edit);
             else SpaceFiles.RescueFrom(source, call.Source!.View, data, host.Settings, edit, claim.Loaded);
-            return true;
+            return present;
         });
 
         async Task<T> OnDiskAsync<T>(Func<T> work)

@@ -148,6 +148,12 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
     /// <summary>The first replica of a space that is ready to open.</summary>
     public ReplicaReport? Replica { get; init; }
 
+    /// <summary>With it, the earlier store of its name that its backup belongs to; empty if there is none.</summary>
+    public Guid Predecessor { get; init; }
+
+    /// <summary>With it, what the operator should know.</summary>
+    public string? Warning { get; init; }
+
     public Service Service { get; init; }
 
     /// <summary>The data and key history of the located replica; null unless it is in-sync, and from 0.5.0.</summary>

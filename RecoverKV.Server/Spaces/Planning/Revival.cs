@@ -52,6 +52,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
             Replaces = (displaced ?? source).Space.Id,
             ReplacedFigures = displaced?.Info.Figures,
             UsersOf = command.RestoresUsers ? old.Id : survey.Catalogue.HeirOf(old).Id,
+            FormerClusters = source.IsLive || source.IsKept ? null : UserLineage.ClustersOf(old, []),
         };
         if (displaced?.Space.Id == space.UsersOf && space.UsersOf != old.Id)
             space = space.WithUsersOf(displaced.Space, survey);

@@ -61,6 +61,9 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>The space whose users it continues; empty if it has begun with others.</summary>
     public Guid UsersOf { get; init; }
 
+    /// <summary>The cluster ids under which earlier pools knew it, the latest first; null if there are none.</summary>
+    public Guid[]? FormerClusters { get; init; }
+
     /// <summary>Until it opens: whether that space is known to have authentication disabled.</summary>
     public bool InheritsNoUsers { get; init; }
 
@@ -97,6 +100,8 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <inheritdoc cref="StoreInfo.Id"/>
     internal Guid StoreId => Cluster == Guid.Empty ? Id : Cluster;
 
+    internal Guid[] Formerly => FormerClusters ?? [];
+
     /// <summary>Whether it is being created without data.</summary>
     internal bool IsBeingFounded => Phase == SpacePhase.Founding || StartsEmpty;
 
@@ -131,6 +136,7 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
         Cluster = Cluster,
         Replaces = Replaces,
         UsersOf = UsersOf,
+        FormerClusters = FormerClusters,
         ChangedBy = ChangedBy,
     };
 }

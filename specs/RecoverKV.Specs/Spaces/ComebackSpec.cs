@@ -105,6 +105,72 @@ public sealed class ComebackSpec : IDisposable
     }
 
     [Fact]
+    public async Task The_present_users_are_found_through_deletions_and_a_restore_of_the_pool()
+    {
+        string pooled = _archive.Folder.File("pool"), root = _archive.Folder.File("default.rkv");
+        await using (var pool = await TestPool.StartAsync(1))
+        {
+            var tenants = new Tenants(pool);
+            await pool.Admin.CreateSpaceAsync("a", new() { QuotaBytes = 16 << 20 }, new("root", "pw"));
+            await AddEveAsync(await pool.ConnectAsync("a", options: Root));
+            await tenants.RunAsync($"pool backup {Backup}");
+            await tenants.RunAsync("space delete a --confirm a");
+            await tenants.RunAsync($"space restore a {Backup} --quota 16MiB");
+            await (await pool.ConnectAsync("a", options: Root)).DeleteUserAsync("eve");
+
+            await pool.CreateAsync("open");
+            await tenants.RunAsync($"space restore open {Backup} --space a --replace --yes");
+            await AssertOnlyRootAsync(pool.Endpoints, "open");
+            await tenants.RunAsync($"pool backup {pooled}");
+        }
+
+        await using var restored = new RestoredPool(1);
+        await RunAsync($"pool restore {pooled} {restored.Data} --nodes {restored[1]}");
+        await restored.StartAsync();
+        var contact = $"--contact {restored.Contact} --timeout 60";
+        await RunAsync($"space restore copy {Backup} --space a --quota 16MiB {contact}");
+        await AssertOnlyRootAsync(restored.Contact, "copy");
+
+        await using var admin = await RecoverKvClient.ConnectAsync(restored.Contact);
+        await AddEveAsync(admin);
+        await RunAsync($"backup {root} --space default {contact}");
+        await admin.DeleteUserAsync("eve");
+        await admin.AddUserAsync("root", "pw");
+        await admin.GrantRoleAsync("root", "root");
+        await admin.EnableAuthAsync();
+        await RunAsync($"space restore other {root} --quota 16MiB {contact} --user root --password-file -");
+        await AssertOnlyRootAsync(restored.Contact, "other");
+
+        static async Task RunAsync(string line) =>
+            PoolBackupSpec.Succeeds(await CommandRun.OfAsync(line.Split(' '), Root.Password!));
+
+        static async Task AssertOnlyRootAsync(string endpoints, string space)
+        {
+            await using var client = await RecoverKvClient.ConnectAsync(endpoints, Root with { Space = space });
+            Assert.Equal(["root"], await client.ListUsersAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_restore_warns_if_no_replica_can_tell_the_present_users_and_an_export_is_no_move()
+    {
+        await using var pool = await TestPool.StartAsync(1);
+        var (tenants, export) = (new Tenants(pool), _archive.Folder.File("export.db"));
+        await (await pool.CreateAsync("a")).PutAsync("k", "v");
+        await tenants.RunAsync($"backup {Backup} --space a");
+        await tenants.RunAsync($"export --etcd-snapshot {export} --space a");
+        await tenants.RunAsync("space delete a --confirm a");
+        await pool["node1"].StopAsync();
+        foreach (var file in Directory.GetFiles(pool.DirectoriesOn("node1").Single(), "*.db*"))
+            await File.WriteAllBytesAsync(file, new byte[8192]);
+        await pool["node1"].StartAsync();
+
+        Assert.Contains("no replica of a can tell", await tenants.RunAsync($"space restore a {Backup} --quota 16MiB"));
+        var restore = await CommandRun.OfAsync(["restore", export, _archive.Folder.File("out")]);
+        Assert.Matches(@"continues from revision \d{10}", restore.Error);
+    }
+
+    [Fact]
     public async Task An_open_space_that_was_deleted_before_auth_enable_comes_back_open_only_on_request()
     {
         await using var pool = await TestPool.StartAsync(1);

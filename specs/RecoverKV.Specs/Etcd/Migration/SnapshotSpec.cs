@@ -39,7 +39,7 @@ public sealed class SnapshotSpec : IDisposable
         var described = (await CommandRun.OfAsync(["verify", Saved])).Output[Saved.Length..].TrimEnd();
         Assert.Contains(described.Split("at uid")[0], backup.Output, StringComparison.Ordinal);
         Assert.Contains(described.Split(", revision")[1], backup.Output, StringComparison.Ordinal);
-        Assert.Equal(0, (await CommandRun.OfAsync(["restore", Saved, Restored, "--nodes", "a"])).Code);
+        Assert.Equal(0, (await CommandRun.OfAsync(["restore", Saved, Restored, "--nodes", "a", "--keep-revision"])).Code);
         await using var restored = await DirectoryNode.StartAsync(Restored);
         var expected = await DirectoryNode.AllAsync(old.Client);
         var found = await DirectoryNode.AllAsync(restored.Client);
