@@ -96,8 +96,7 @@ internal sealed class Group(World world, Guid id, string name, StoreFigures star
         if (catalogue.ById.GetValueOrDefault(id) is not { } space || !catalogue.IsCurrent(space)) return;
         HasServed |= IsServing = space.Phase == SpacePhase.Open;
         if (IsServing && world.Random.Chance(0.3))
-            HasClients = true;
-            Data = new(Data.Uid + 2, Data.Revision + 1, Data.Keys + (IsFull ? 0 : 1));
+            (HasClients, Data) = (true, new(Data.Uid + 2, Data.Revision + 1, Data.Keys + (IsFull ? 0 : 1)));
         if (IsServing && world.Random.Chance(0.5)) world.Archive(name, Cluster, Data);
         if (!world[Leader].IsCutOff) CatchUp();
         var isSettled = _learners.Count == 0 && Members.Length == space.Nodes.Length

@@ -172,7 +172,11 @@ public sealed record Scenario
     /// <summary>How long it may take to fetch so many entries, in chunks as small as they are drawn.</summary>
     public TimeSpan FetchTime(long entries)
     {
-        var ofChunk = Math.Max(1, Math.Min(Options.FetchEntries, Options.FetchBytes / 100));
+        // A window that holds only a few entries may not grow, if a round trip is much longer than the fetch timeout.
+        var bytes = LastingDelays.RoundTrip > 2 * Options.FetchTimeout
+            ? Math.Min(Options.FetchBytes, Options.MinWindowBytes)
+            : Options.FetchBytes;
+        var ofChunk = Math.Max(1, Math.Min(Options.FetchEntries, bytes / 100));
         return (entries / ofChunk + 1) * PartTime;
     }
 

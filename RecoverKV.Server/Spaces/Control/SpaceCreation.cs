@@ -163,7 +163,8 @@ internal sealed class SpaceCreation(IPoolNode host, PoolController controller) :
     public static SpaceRecord Displace(PoolSurvey survey, SpaceRecord space, StoreState state, bool erases)
     {
         var old = NamedStore.Live(survey, survey.Catalogue.ById[space.Replaces]);
-        return (old with { Info = old.Info with { Figures = space.ReplacedFigures } }).Retire(survey, state, erases);
+        old = old with { Info = old.Info with { Figures = space.ReplacedFigures }, HasNoAuth = space.InheritsNoUsers };
+        return old.Retire(survey, state, erases);
     }
 
     /// <summary>The result of the command that has opened a space.</summary>

@@ -140,7 +140,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     {
         try
         {
-            var users = space.Id != Guid.Empty && !host.Catalogue.Current.IsCurrent(space)
+            var users = !host.Catalogue.Current.Runs(space)
                 ? (await InspectAsync(new(space, null), makesRoom: false))?.Users
                 : host.Find(space.Id) is { IsMember: true } replica ? replica.Node.Access.State : null;
             return new NodeResponse { Users = users?.Records.Values.ToArray() };

@@ -24,13 +24,13 @@ internal sealed record PresentUsers(AccessState? Users = null, Guid Predecessor 
     {
         if (call.RestoresUsers || space.UsersOf == call.Source?.Space.Id) return new();
         var (catalogue, root) = host.Catalogue.Own;
-        var owner = origin == root && root != Guid.Empty
-            ? new(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [.. catalogue.Members.Select(node => node.Name)])
-            : catalogue.OwnerOf(origin);
+        var owner = catalogue.OwnerOf(origin, root);
         var result = new PresentUsers(Predecessor: owner?.Name == space.Name ? owner.Id : default);
         foreach (var record in new[] { catalogue.ById.GetValueOrDefault(space.UsersOf), owner }.Distinct())
         {
-            if (record is null || record.Id == space.UsersOf && space.InheritsNoUsers) continue;
+            // Reading a stopped replica takes time, memory and disk space.
+            if (record is null or { Kept.HasNoAuth: true } || record.Id == space.UsersOf && space.InheritsNoUsers)
+                continue;
             var users = await ReadAsync(host, record.Kept?.Space ?? record, stop);
             if (users is { IsEnabled: true }) return result with { Users = users };
             if (users is null && record is not { Phase: SpacePhase.Deleted, Kept: null })

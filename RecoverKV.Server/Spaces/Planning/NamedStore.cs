@@ -13,11 +13,17 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
 
     public bool IsKept => Info.KeptUntil is not null;
 
+    /// <inheritdoc cref="KeptStore.HasNoAuth"/>
+    public bool HasNoAuth { get; init; }
+
     public static NamedStore Live(PoolSurvey survey, SpaceRecord space)
     {
         var best = survey.BestReportOf(space);
         if (space.Cluster == Guid.Empty) space = space with { Cluster = best.Cluster };
-        return new(space, new(space.Name, space.StoreId, StoreState.Live, space.Nodes) { Figures = best.Figures });
+        return new(space, new(space.Name, space.StoreId, StoreState.Live, space.Nodes) { Figures = best.Figures })
+        {
+            HasNoAuth = survey.HasNoAuth(space),
+        };
     }
 
     /// <summary>All stores of a name that have data, the live one first.</summary>
@@ -72,7 +78,11 @@ internal sealed record NamedStore(SpaceRecord Space, StoreInfo Info, Orphan? Sto
             Figures = isUnused ? null : Info.Figures ?? Space.Figures,
             Kept = erases || isUnused || survey.KeptUntil is not { } until
                 ? null
-                : new KeptStore(Space with { Warnings = null }, state, survey.Now, until) { Figures = Info.Figures },
+                : new KeptStore(Space with { Warnings = null }, state, survey.Now, until)
+                {
+                    Figures = Info.Figures,
+                    HasNoAuth = HasNoAuth,
+                },
         };
     }
 }

@@ -25,6 +25,9 @@ internal sealed record KeptStore(SpaceRecord Space, StoreState State, DateTimeOf
 {
     /// <summary>Null if no replica has told them.</summary>
     public StoreFigures? Figures { get; init; }
+
+    /// <summary>Whether it is known to have authentication disabled.</summary>
+    public bool HasNoAuth { get; init; }
 }
 
 /// <summary>What is wished for a key space. Its own view decides who its members are.</summary>

@@ -1,3 +1,5 @@
+using RecoverKV.Client;
+
 namespace RecoverKV.Server.Spaces.Planning;
 
 /// <summary>Finds the store that has the present users of old data. It has no state, clock or I/O.</summary>
@@ -9,13 +11,29 @@ internal static class UserLineage
     public static SpaceRecord WithUsersOf(this SpaceRecord space, SpaceRecord live, PoolSurvey survey) => space with
     {
         UsersOf = live.Id,
-        InheritsNoUsers = survey.LeaderOf(live) is { Report.IsAuthEnabled: false },
+        InheritsNoUsers = survey.HasNoAuth(live),
     };
 
+    /// <summary>Whether a live space is known to have authentication disabled.</summary>
+    public static bool HasNoAuth(this PoolSurvey survey, SpaceRecord live) =>
+        survey.LeaderOf(live) is { Report.IsAuthEnabled: false };
+
     /// <summary>The store that has the present users of a backup of this cluster; null if none is known.</summary>
-    public static SpaceRecord? OwnerOf(this Catalogue catalogue, Guid cluster) => catalogue.ById.Values
-        .Where(space => space.Cluster != Guid.Empty && (space.Cluster == cluster || space.Formerly.Contains(cluster)))
-        .Select(catalogue.HeirOf).MaxBy(space => space.Version);
+    /// <param name="catalogue">The pool's catalogue.</param>
+    /// <param name="cluster">The cluster id in the backup.</param>
+    /// <param name="root">That of the pool's default space.</param>
+    public static SpaceRecord? OwnerOf(this Catalogue catalogue, Guid cluster, Guid root)
+    {
+        if (cluster == Guid.Empty) return null;
+        if (cluster == root)
+            return new(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [.. catalogue.Members.Select(n => n.Name)]);
+        return catalogue.ById.Values.Where(space => space.Cluster == cluster || space.Formerly.Contains(cluster))
+            .Where(space => space.Cluster != Guid.Empty).Select(catalogue.HeirOf).MaxBy(space => space.Version);
+    }
+
+    /// <summary>Whether the replicas of such a store are meant to run.</summary>
+    public static bool Runs(this Catalogue catalogue, SpaceRecord store) =>
+        store.Name == SpaceName.Default || catalogue.IsCurrent(store);
 
     /// <summary>The cluster ids of a store and of those whose users it continues, for its record in another
     /// pool.</summary>

@@ -166,7 +166,7 @@ internal sealed partial class FileRounds(Stage stage, int port)
     private async Task StartAsync()
     {
         var single = Path.Combine(stage.Backups, "single");
-        await RunAsync("restore", _file, single, "--nodes", "node1");
+        await RunAsync("restore", _file, single, "--nodes", "node1", "--keep-revision");
         await using var network = new LoopbackNetwork(1, port);
         var address = string.Create(CultureInfo.InvariantCulture, $"{network.Host(1)}:{network.Port(1)}");
         using (var node = new ChaosNode(1, single, network, new Preloads(null, null)))

@@ -18,7 +18,8 @@ public sealed partial class BoundariesSpec
         new("Actors/Network/OutdatedPeers.cs", "A node's handshake marks its release in the field for a key space."),
         new("Server/Spaces/Planning/CommandChecks.cs Server/Spaces/Hosting/SpaceFiles.cs",
             "No other space may take its name."),
-        new("Server/Spaces/Planning/Impact.cs Server/Spaces/Hosting/NodeReporter.cs Server/Monitoring/SpaceGauges.cs",
+        new("Server/Spaces/Planning/Impact.cs Server/Spaces/Hosting/NodeReporter.cs Server/Monitoring/SpaceGauges.cs "
+            + "Server/Spaces/Planning/UserLineage.cs",
             "Plans and reports add it to the spaces of the catalogue."),
         new("Server/Backups/ArchivedSpaces.cs Server/Backups/PoolBackup.cs Server/Backups/PoolHistory.cs "
             + "Server/Backups/PoolRestore.cs Server/Backups/PurgeGuard.cs",

@@ -54,7 +54,9 @@ public sealed class ArchiveSpec : IDisposable
         var client = copy.Client;
         Assert.Equal("restored", (await client.GetAsync("k")).Text);
         Assert.Equal(["alice"], await client.ListUsersAsync());
-        Assert.Equal("leased", Assert.Single((await client.GetLeaseAsync(lease.Id))!.Keys).ToString());
+        Assert.Null(await client.GetLeaseAsync(lease.Id));
+        var successor = Assert.Single((await client.RangeAsync(KeyRange.Only("leased"))).Items).Lease;
+        Assert.Equal("leased", Assert.Single((await client.GetLeaseAsync(successor))!.Keys).ToString());
         Assert.Equal(1900 * 1024, (await client.ReadViewAsync(ReadConsistency.Linearizable, default)).MaxValueBytes);
         await Assert.ThrowsAsync<CompactedException>(() => client.RangeAsync(new RangeQuery { Revision = last }));
         Assert.True(await TestArchive.PutAsync(client, "k", "copy") > last + 1_000_000_000);

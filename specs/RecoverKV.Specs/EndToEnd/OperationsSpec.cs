@@ -64,7 +64,8 @@ public sealed class OperationsSpec(DefaultCluster cluster)
     {
         await Task.WhenAll(Enumerable.Range(0, 500).Select(i => _client.PutAsync($"saved/{i}", $"{i}")));
         var dump = await cluster.Machine.RunAsync(
-            "(recoverkv backup saved.rkv; recoverkv dump saved.tsv --prefix saved/) > /dev/null 2>&1; cat saved.tsv");
+            "(recoverkv backup saved.rkv --space default; recoverkv dump saved.tsv --prefix saved/) > /dev/null 2>&1; "
+            + "cat saved.tsv");
 
         Assert.Equal(500, dump.Count('\n'));
         Assert.Equal(dump, await DumpOfNewClusterAsync($"restore '{cluster.Machine.Folder.File("saved.rkv")}'"));

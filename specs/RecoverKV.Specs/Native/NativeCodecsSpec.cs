@@ -104,7 +104,8 @@ public sealed class NativeCodecsSpec(BothPrograms both)
             new NodeCall.Sync(id, delta, true), new NodeCall.Announce("n"), inspect, new NodeCall.CompleteArchive(id),
             new NodeCall.Fetch(1), new NodeCall.Locate(id), new NodeCall.ListNodes(id), new NodeCall.HandOver(id, "n"),
             new NodeCall.Backup(id, [1]), new NodeCall.Upload(id, 1, [1]),
-            new NodeCall.Prepare(id, 1, "ann", [1], true, "root") { Source = inspect },
+            new NodeCall.UploadEmpty(id), new NodeCall.ReadUsers(space with { FormerClusters = [id] }),
+            new NodeCall.Prepare(id, 1, "ann", [1], true, "root") { Source = inspect, Reached = new(1, 2) },
         ];
         Assert.Empty(Targets.TypesOf<NodeCall>().Except(calls.Select(call => call.GetType())));
         foreach (var call in calls) await AcceptedAsync(NodeJson.Encode(call), "call");
@@ -118,6 +119,7 @@ public sealed class NativeCodecsSpec(BothPrograms both)
             Delta = delta,
             Former = delta,
             Remains = new(1, [1], 3, 4, true, 5),
+            Users = [Actors.State.AccessRecord.Of(new Actors.State.AccessSwitch(true, 2))],
             Service = Service.Full,
             Nodes = ["n1"],
             Data = [1],

@@ -105,7 +105,8 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
         MarkAsBackup(file, format);
 
         await ProgramAsync(["restore", file, restored, .. OneNode]);
-        await ProgramAsync(["rescue", _folder.Path, Path.Combine(restored, "node1"), "--nodes", "node1"]);
+        await ProgramAsync(
+            ["rescue", _folder.Path, Path.Combine(restored, "node1"), "--nodes", "node1", "--bump-revision", "0"]);
 
         Assert.Equal(Describe(state), Read(Data));
     }
@@ -177,7 +178,7 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
 
     private async Task AssertRescuedAsync(string data)
     {
-        await ProgramAsync(["rescue", _folder.Path, data, "--nodes", "node1"]);
+        await ProgramAsync(["rescue", _folder.Path, data, "--nodes", "node1", "--bump-revision", "0"]);
 
         Assert.Equal(Read(data), Read(Data));
         await AssertServedAsync(["node1"], Ports.Next());
