@@ -156,9 +156,9 @@ public sealed class ComebackSpec : IDisposable
     {
         await using var pool = await TestPool.StartAsync(1);
         var (tenants, export) = (new Tenants(pool), _archive.Folder.File("export.db"));
-        await (await pool.CreateAsync("a")).PutAsync("k", "v");
-        await tenants.RunAsync($"backup {Backup} --space a");
-        await tenants.RunAsync($"export --etcd-snapshot {export} --space a");
+        await pool.Admin.CreateSpaceAsync("a", new() { QuotaBytes = 16 << 20 }, new("root", "pw"));
+        await tenants.RunAsync($"pool backup {Backup}");
+        await tenants.RunAsync($"export --etcd-snapshot {export} --space default");
         await tenants.RunAsync("space delete a --confirm a");
         await pool["node1"].StopAsync();
         foreach (var file in Directory.GetFiles(pool.DirectoriesOn("node1").Single(), "*.db*"))
