@@ -86,9 +86,10 @@ internal sealed record CoordinationResult
     private static long Since(long revision, IEnumerable<HistoryEntry> history) =>
         history.Where(h => h.Revision >= revision).Select(h => h.Return).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>All history is given up for a full disk, and what is old.</summary>
+    /// <summary>All history is given up for a full disk, and what is old. A disk counts as full until a second after it
+    /// has refused a write.</summary>
     private static bool MayCompact(long since, long at, IEnumerable<FaultRecord> faults, TimeSpan historyTime) =>
         at - since >= historyTime.TotalNanoseconds
         || faults.Any(f => f.Kinds.Any(k => k is FaultKind.FullDisk or FaultKind.FullDisks)
-            && f.Injected <= at && f.Well >= since);
+            && f.Injected <= at && Math.Max(f.Well, f.Healed + 1_500_000_000) >= since);
 }
