@@ -64,7 +64,7 @@ application() {
   [ "$(kv get shop/greeting)" = hello ]
   (cd ~/cluster/prometheus && curl -fsS --cacert ../authority.pem --cert prometheus.pem --key prometheus.key \
     https://10.0.0.1:14061/metrics) | grep '^recoverkv_serving{} 1'
-  kv backup backup.rkv
+  kv backup backup.rkv --space default
 }
 
 renew() {
