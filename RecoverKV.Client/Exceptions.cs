@@ -114,6 +114,9 @@ public sealed class OutcomeUnknownException : RecoverKvException
 
     /// <summary>Whether the cluster has forgotten the session or the result, so that no retry can learn it.</summary>
     internal bool IsSessionExpired { get; init; }
+
+    /// <summary>Whether only an earlier call with the same session and number can have been applied.</summary>
+    internal bool IsCallRefused { get; init; }
 }
 
 /// <summary>

@@ -16,6 +16,9 @@ internal sealed class NodeHost : Setup
     /// <summary>The URL of the web console that the node advertises; null if there is none.</summary>
     public string? ConsoleUrl { get; init; }
 
+    /// <summary>The address of the store actor that the node advertises; null if there is none.</summary>
+    public string? ActorPath { get; init; }
+
     /// <summary>The fronts with their addresses, for the log.</summary>
     public IReadOnlyList<string> Fronts { get; init; } = [];
 

@@ -39,6 +39,7 @@ internal sealed record NodeWriter(
         }, cancellation).ConfigureAwait(false);
         if (ended?.Answer is not { } answer)
             throw WriteFailures.Unanswered(ended is { MayBeApplied: true }, $"{FailureOf(ended)}.");
+        if (answer.Status == WriteStatus.SessionUnknown && !ended.MayBeApplied) throw WriteFailures.UnknownSession();
         if (answer.Status is not (WriteStatus.Done or WriteStatus.ConditionFailed)) throw WriteFailures.Of(answer);
         return new WriteResult(
             answer.Status == WriteStatus.Done, answer.Uid, answer.Previous, answer.PreviousOmitted, answer.Revision)

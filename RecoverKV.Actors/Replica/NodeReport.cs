@@ -111,6 +111,7 @@ internal sealed class NodeReport(
         Writes = metrics.Totals(RequestKind.Write),
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
         ConsoleUrl = host.ConsoleUrl,
+        ActorPath = host.ActorPath,
         Archive = host.Space.Archive,
         HasSpaces = host.Spaces?.HasSpaces == true,
         PoolFaults = host.Spaces?.Faults,

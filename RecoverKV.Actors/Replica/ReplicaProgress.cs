@@ -21,6 +21,7 @@ internal sealed class ReplicaProgress
     private volatile CancellationTokenSource _cutOff = new();
     private volatile bool _isStarting = true;
     private volatile bool _lacksSequencer;
+    private volatile bool _leads;
     private volatile bool _hasLeft;
     private volatile bool _mayLag = true;
     private volatile bool _hasServed;
@@ -56,6 +57,9 @@ internal sealed class ReplicaProgress
     /// it has one again.</summary>
     public CancellationToken CutOff => _cutOff.Token;
 
+    /// <summary>Whether this node was the sequencer at the last tick.</summary>
+    public bool Leads => _leads;
+
     /// <summary>Whether the replica has left its cluster gracefully, and so gets no more writes.</summary>
     public bool HasLeft => _hasLeft;
 
@@ -87,6 +91,7 @@ internal sealed class ReplicaProgress
     /// <summary>Time has passed.</summary>
     public void Tick(ReplicaCore core, TimeSpan now)
     {
+        _leads = core.IsSequencer;
         // The only member of a cluster cannot lose it.
         var isAlone = core.View.Members is [var only] && only == core.Options.Self;
         // R18: a replica that may rest learns it from its node, which has waited already.

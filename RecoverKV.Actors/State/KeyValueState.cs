@@ -111,8 +111,9 @@ public sealed partial class KeyValueState
     public long RoomFor(WriteRequest request) => WriteSpace.Of(request, _storedLength) + _access.SpaceFor(request);
 
     /// <summary>The version of a key, null if it is absent.</summary>
-    public Version? Find(Key key) =>
-        _keys.Find(key, AppliedPoint) is { } record ? new Version(record.Value, record.Fields.Uid) : null;
+    public Version? Find(Key key) => _keys.Find(key, AppliedPoint) is { Fields: var fields } record
+        ? new Version(record.Value, fields.Uid) { ModRevision = fields.Modified }
+        : null;
 
     /// <summary>What is wrong with a write, in one line; null if nothing is.</summary>
     public string? Check(WriteRequest request) => Limits.Check(request);

@@ -53,6 +53,9 @@ internal sealed record NodeFigures
     /// reach.</summary>
     public string? ConsoleUrl { get; init; }
 
+    /// <summary>The address of the node's store actor; null if it has none that other machines can reach.</summary>
+    public string? ActorPath { get; init; }
+
     /// <summary>The state of the node's archiver; null if it has none.</summary>
     public ArchiveFigures? Archive { get; init; }
 

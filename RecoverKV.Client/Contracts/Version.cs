@@ -11,4 +11,7 @@ public sealed record Version(ReadOnlyMemory<byte> Value, long Uid)
     /// <summary>The value decoded as UTF-8.</summary>
     [JsonIgnore]
     public string Text => Encoding.UTF8.GetString(Value.Span);
+
+    /// <summary>The revision of that write; 0 if the response does not have it.</summary>
+    internal long ModRevision { get; init; }
 }

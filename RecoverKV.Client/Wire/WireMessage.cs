@@ -11,7 +11,7 @@ namespace RecoverKV.Client.Wire;
 /// <remarks>It reads the message twice, so what is decoded for each key uses a <see cref="WireReader"/>.</remarks>
 internal readonly ref struct WireMessage
 {
-    private const int FieldCount = 32;
+    private const int FieldCount = 33;
 
     private readonly ReadOnlyMemory<byte> _encoded;
     private readonly Occurrences _fields;

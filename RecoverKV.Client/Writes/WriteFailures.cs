@@ -31,8 +31,12 @@ internal static class WriteFailures
         ? new OutcomeUnknownException($"The outcome of the write is unknown: {reason}")
         : new NotDoneException($"The write was not applied: {reason}");
 
-    internal static RecoverKvException OtherCluster() => SessionExpired("its session belongs to a different cluster.");
+    internal static RecoverKvException OtherCluster() =>
+        SessionExpired("its session belongs to a different cluster.", isRefused: true);
 
-    private static OutcomeUnknownException SessionExpired(string reason) =>
-        new($"The outcome of the write is unknown: {reason}") { IsSessionExpired = true };
+    /// <summary>For a call whose only copy was refused.</summary>
+    internal static RecoverKvException UnknownSession() => SessionExpired("its session was evicted.", isRefused: true);
+
+    private static OutcomeUnknownException SessionExpired(string reason, bool isRefused = false) =>
+        new($"The outcome of the write is unknown: {reason}") { IsSessionExpired = true, IsCallRefused = isRefused };
 }

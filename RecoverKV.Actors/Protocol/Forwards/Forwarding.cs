@@ -198,7 +198,7 @@ internal sealed class Forwarding
         _outbox.Release(write);
         if (answer is not null) write.Writer.WhyBusy = null;
         if (write.Call is not { } call) return;
-        var mayBeApplied = write.Copies > 0;
+        var mayBeApplied = write.Copies > (answer?.Status == WriteStatus.SessionUnknown ? 1 : 0);
         _context.Emit(new Effect.CallEnded(call) { Answer = answer, Failure = failure, MayBeApplied = mayBeApplied });
     }
 }

@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.State.Sessions;
 internal static class StoredAnswer
 {
     // The heap of a WriteAnswer, a Version and a TransactionOutcome.
-    private const int AnswerBytes = 88, VersionBytes = 40, OutcomeBytes = 32;
+    private const int AnswerBytes = 88, VersionBytes = 48, OutcomeBytes = 32;
 
     private static readonly byte[] Zeros = new byte[SessionLimits.Standard.PreviousBytes];
 
@@ -44,11 +44,15 @@ internal static class StoredAnswer
         new(session, number, WriteStatus.Expired, 0, Padding(size - SessionTable.AnswerBytes), PreviousOmitted: true);
 
     /// <summary>The response as a checkpoint has it. Earlier releases would take padding for previous versions, unless
-    /// the response is a refusal.</summary>
-    public static WriteAnswer ForCheckpoint(WriteAnswer answer) =>
-        answer is { Previous.Length: > 0, PreviousOmitted: true, Status: not WriteStatus.Expired }
-            ? Forgotten(answer.Session, answer.Number, SessionTable.Size(answer))
-            : answer;
+    /// the response is a refusal. The format has no revisions of previous versions.</summary>
+    public static WriteAnswer ForCheckpoint(WriteAnswer answer) => answer switch
+    {
+        { Previous.Length: > 0, PreviousOmitted: true, Status: not WriteStatus.Expired } =>
+            Forgotten(answer.Session, answer.Number, SessionTable.Size(answer)),
+        _ when HasPrevious(answer) =>
+            answer with { Previous = [.. answer.Previous.Select(v => v is null ? null : v with { ModRevision = 0 })] },
+        _ => answer,
+    };
 
     /// <summary>The heap that it takes, with its previous versions.</summary>
     public static long HeldBytes(WriteAnswer answer) => AnswerBytes + HeldByPrevious(answer)

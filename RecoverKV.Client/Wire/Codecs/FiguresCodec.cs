@@ -41,6 +41,7 @@ internal static class FiguresCodec
         foreach (var fault in figures.PoolFaults ?? []) Write(writer, 29, fault);
         if (figures.Memory is { } memory) Write(writer, 31, memory);
         if (figures.History is { } history) Write(writer, 30, history);
+        if (figures.ActorPath is { } actor) writer.String(32, actor);
         writer.End(mark);
     }
 
@@ -69,6 +70,7 @@ internal static class FiguresCodec
             Outside = m.Enum<OutsideReason>(18),
             EtcdUrls = m.Strings(20, ClientLimits.Nodes),
             ConsoleUrl = m.Has(21) ? m.String(21) : null,
+            ActorPath = m.OptionalString(32),
             Archive = m.Message(22, DecodeArchive),
             HasSpaces = m.Bool(23),
             Rebuild = (RebuildState)Math.Clamp(m.Int(24), 0, 3),

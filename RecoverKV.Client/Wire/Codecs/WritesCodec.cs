@@ -119,6 +119,7 @@ internal static class WritesCodec
         {
             writer.Bytes(1, version.Value.Span);
             writer.Int(2, version.Uid);
+            writer.Int(3, version.ModRevision);
         }
 
         writer.End(mark);
@@ -127,7 +128,7 @@ internal static class WritesCodec
     internal static Version? DecodeVersion(ReadOnlyMemory<byte> encoded)
     {
         ReadOnlyMemory<byte> value = default;
-        long uid = 0;
+        long uid = 0, revision = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -135,11 +136,12 @@ internal static class WritesCodec
             {
                 case 1: value = reader.Bytes(); break;
                 case 2: uid = reader.Int(); break;
+                case 3: revision = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return uid == 0 ? null : new Version(value, uid);
+        return uid == 0 ? null : new Version(value, uid) { ModRevision = revision };
     }
 
     private static WriteAnswer DecodeAnswer(ReadOnlyMemory<byte> encoded)
