@@ -42,7 +42,8 @@ internal sealed class InitPlan
         List<Member> running = [.. _nodes.Select(node => node.Self)];
         Bundles = named.Count == 0 ? [.. running.Select(node => (node, (string?)null))] : [.. named.Select(Plan)];
         if (settings.Length > 0 && Bundles.All(bundle => bundle.NodeFile is null))
-            throw new UsageException("--set applies only to new nodes; edit the node.conf of an existing one");
+            throw new UsageException(
+                "--set and --actors apply only to new nodes; edit the node.conf of an existing one");
 
         (Member, string?) Plan(NodeFile node)
         {

@@ -86,6 +86,9 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
           }
 
         {{Ports}}
+
+          # For the remote actor API, which actors.enabled turns on.
+          actors.host = "{{ListenHost}}"
         }
 
         """.ReplaceLineEndings("\n");

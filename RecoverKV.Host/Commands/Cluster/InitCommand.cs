@@ -39,6 +39,9 @@ internal sealed class InitCommand
     private readonly Option<bool> _spare = Arguments.Flag("--spare", "The new nodes wait until they replace a member.");
     private readonly Option<bool> _observer = Arguments.Flag("--observer", "The new nodes join as observers.");
 
+    private readonly Option<bool> _actors = Arguments.Flag(
+        "--actors", "The new nodes serve the remote actor API on port 14071, with mutual TLS.");
+
     private readonly Option<string[]> _zones = new("--zone")
     {
         Description = "The zone of one of the new nodes, or of all. Can be repeated.",
@@ -67,7 +70,7 @@ internal sealed class InitCommand
         var command = new Command("init", "Write the files for a secure cluster, or for a further node")
         {
             init._directory, init._nodes, init._fromEtcd, init._yes, init._spare, init._observer, init._zones,
-            init._administrator, init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
+            init._actors, init._administrator, init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
         };
         command.With(init._archive.All);
         command.SetAction(init.RunAsync);
@@ -94,8 +97,9 @@ internal sealed class InitCommand
         var defaultFile = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
         var directory = new ClusterDirectory(Path.GetFullPath(path), parsed.GetValue(_days));
         var (archive, secrets) = _archive.Read(parsed, !directory.Exists);
-        var settings = string.Concat(
-            archive.Concat(parsed.GetValue(_settings) ?? []).Select(setting => NodeConfig.LineOf(setting) + "\n"));
+        string[] actors = parsed.GetValue(_actors) ? ["recoverkv.actors.enabled=on"] : [];
+        var settings = string.Concat(archive.Concat(actors)
+            .Concat(parsed.GetValue(_settings) ?? []).Select(setting => NodeConfig.LineOf(setting) + "\n"));
         try
         {
             if (!directory.Exists) etcd?.CheckAsNewCluster();

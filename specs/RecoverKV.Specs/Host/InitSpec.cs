@@ -22,10 +22,10 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
     [LinuxFact]
     public async Task The_bundles_form_a_cluster_that_is_never_open_and_that_further_nodes_join()
     {
-        var port = Ports.Next(3);
+        var port = Ports.Next(4);
         await InitAsync(
             $"a@127.0.0.1:{port} b@127.0.0.2:{port} --set recoverkv.etcd.port={port + 1} "
-            + $"--set recoverkv.http.port={port + 2}");
+            + $"--set recoverkv.http.port={port + 2} --actors --set recoverkv.actors.port={port + 3}");
         await StartAsync("a");
         // This client has a valid certificate, but no user. It waits for the cluster to form.
         var tls = new TlsOptions
@@ -43,6 +43,7 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
         Assert.Equal("admin\nroot\n", await AsAdministratorAsync("user list"));
         Assert.Contains("\"enabled\":true", await AsAdministratorAsync("auth status --json"));
         Assert.Equal($"https://127.0.0.2:{port + 1}", _servers[1].EtcdUrl);
+        Assert.Equal($"akka.ssl.tcp://recoverkv@127.0.0.2:{port + 3}/user/store", _servers[1].ActorPath);
 
         await InitAsync($"c@127.0.0.3:{port} --observer");
         await StartAsync("c");
@@ -138,7 +139,7 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
     [InlineData("a@10.0.0.9", "is the bundle of a@10.0.0.1:4051")]
     [InlineData("a@10.0.0.1 --observer", "is the bundle of a@10.0.0.1:4051")]
     [InlineData("--admin other", "the cluster has the administrator \"admin\"")]
-    [InlineData("--set recoverkv.lease=2s", "applies only to new nodes")]
+    [InlineData("--set recoverkv.lease=2s", "apply only to new nodes")]
     public async Task An_existing_node_is_not_changed_by_accident(string line, string message)
     {
         await InitAsync("a@10.0.0.1");
