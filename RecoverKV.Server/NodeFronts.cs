@@ -74,6 +74,10 @@ internal sealed class NodeFronts : IAsyncDisposable
     public string? ConsoleUrl => HttpUrl is null || _settings.Http.Console == ConsoleAccess.Off
         || Hosts.IsLoopback(_settings.Http.Host) && !Hosts.IsLoopback(_settings.Self.Host) ? null : $"{HttpUrl}/";
 
+    /// <summary>The address of the store actor for the clients of other nodes, by the same rule.</summary>
+    public string? AdvertisedActorPath =>
+        Hosts.IsLoopback(_settings.ActorApi.PublicHost) && !Hosts.IsLoopback(_settings.Self.Host) ? null : ActorPath;
+
     /// <summary>Starts to listen. The caller disposes this instance even if that fails.</summary>
     /// <exception cref="NodeFailedException">A front that is not optional cannot listen.</exception>
     public async Task StartAsync()

@@ -181,6 +181,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         {
             ServesEtcd = EtcdUrl is not null,
             ConsoleUrl = _fronts.ConsoleUrl,
+            ActorPath = _fronts.AdvertisedActorPath,
             Fronts = _fronts.Addresses,
             Space = space,
             Spaces = Spaces,

@@ -50,14 +50,14 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
     /// <summary>The state of an integration that has one of these clients.</summary>
     internal PartState StateOf(string name, ClientSource client) => _states.GetOrAdd((name, client), key => new(() =>
     {
-        var state = NewState(name, client);
+        var state = NewState(name, () => client.Problem);
         _ = system.WhenTerminated.ContinueWith(_ => state.Dispose(), TaskScheduler.Default);
         return state;
     })).Value;
 
-    /// <summary>A state that follows a client's problems.</summary>
-    internal PartState NewState(string name, ClientSource client) =>
-        new(Parts, name, () => client.Problem, new AkkaLog(Logging.GetLogger(system, "RecoverKV")).StateChanged);
+    /// <summary>A state that the health check reports and the system's log follows.</summary>
+    internal PartState NewState(string name, Func<string?> problem) =>
+        new(Parts, name, problem, new AkkaLog(Logging.GetLogger(system, "RecoverKV")).StateChanged);
 
     private sealed class Provider : ExtensionIdProvider<SharedClients>
     {

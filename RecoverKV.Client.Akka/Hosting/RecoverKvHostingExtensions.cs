@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Akka.Coordination;
@@ -33,13 +34,8 @@ public static class RecoverKvHostingExtensions
     /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
     public static AkkaConfigurationBuilder WithRecoverKv<TKey>(
         this AkkaConfigurationBuilder builder, string actorName, IEnumerable<string> contactPoints,
-        RecoverKvClientOptions? options = null)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentException.ThrowIfNullOrEmpty(actorName);
-        var props = RecoverKvStore.Props(contactPoints, options);
-        return builder.WithActors((system, registry) => registry.Register<TKey>(system.ActorOf(props, actorName)));
-    }
+        RecoverKvClientOptions? options = null) =>
+        Register<TKey>(builder, actorName, RecoverKvStore.Props(contactPoints, options));
 
     /// <summary>Starts the local store actor <see cref="RecoverKvStore"/> for a connection string.</summary>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
@@ -62,6 +58,21 @@ public static class RecoverKvHostingExtensions
         return builder.WithRecoverKv<TKey>(actorName, points, all);
     }
 
+    /// <summary>Starts the actor of <see cref="RecoverKvStore.RemoteProps"/>, which stands for the cluster over
+    /// Akka.Remote, and registers it under the key <see cref="RecoverKvStore"/>.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    public static AkkaConfigurationBuilder WithRemoteRecoverKv(
+        this AkkaConfigurationBuilder builder, IEnumerable<string> addresses, TlsOptions? tls = null,
+        TimeSpan? deadline = null) =>
+        builder.WithRemoteRecoverKv<RecoverKvStore>("recoverkv", addresses, tls, deadline);
+
+    /// <summary>Starts that actor under a key and a name of its own, for a further cluster or key space.</summary>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    public static AkkaConfigurationBuilder WithRemoteRecoverKv<TKey>(
+        this AkkaConfigurationBuilder builder, string actorName, IEnumerable<string> addresses, TlsOptions? tls = null,
+        TimeSpan? deadline = null) =>
+        Register<TKey>(builder, actorName, RecoverKvStore.RemoteProps(addresses, tls, deadline));
+
     /// <summary>Configures the <see cref="RecoverKvLease"/> at <see cref="RecoverKvLease.ConfigPath"/>.</summary>
     public static AkkaConfigurationBuilder WithRecoverKvLease(
         this AkkaConfigurationBuilder builder, RecoverKvLeaseOption option)
@@ -71,7 +82,7 @@ public static class RecoverKvHostingExtensions
         return builder;
     }
 
-    /// <summary>Adds the health check <c>recoverkv-akka</c>. It passes while the local store actors, the leases and the
+    /// <summary>Adds the health check <c>recoverkv-akka</c>. It passes while the store actors, the leases and the
     /// discovery work.</summary>
     /// <param name="builder">The builder of the actor system.</param>
     /// <param name="failureStatus">The status of a failed check. The default is unhealthy.</param>
@@ -88,4 +99,12 @@ public static class RecoverKvHostingExtensions
                 return new HealthCheckResult(status, problems, data: all);
             },
             failureStatus, tags);
+
+    private static AkkaConfigurationBuilder Register<TKey>(
+        AkkaConfigurationBuilder builder, string actorName, Props props)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(actorName);
+        return builder.WithActors((system, registry) => registry.Register<TKey>(system.ActorOf(props, actorName)));
+    }
 }

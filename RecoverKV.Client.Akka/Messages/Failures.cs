@@ -40,19 +40,33 @@ public enum FailureReason
     ReplyTooLarge = 10,
 
     /// <summary>
-    /// Authentication is enabled, and the store actor has no user. A node's actor needs <c>recoverkv.actors.user</c>,
-    /// and a local one valid credentials in its options.
+    /// Authentication is enabled, and the store actor has no user. A node's actor needs a client certificate or
+    /// <c>recoverkv.actors.user</c>, and a local one valid credentials in its options.
     /// </summary>
     Unauthenticated = 11,
 
     /// <summary>No role of the store actor's user allows the request.</summary>
     PermissionDenied = 12,
+
+    /// <summary>The cluster was restored or replaced, which ends its watches. Read the keys again.</summary>
+    ClusterReplaced = 13,
+
+    /// <summary>The nodes and the application reject each other because of a certificate, a TLS setting or the spelling
+    /// of an address. Sending the request again does not help.</summary>
+    ConnectionRejected = 14,
+
+    /// <summary>The application has disposed the client that it gave to the store actor.</summary>
+    ClientClosed = 15,
 }
 
 /// <summary>The reply to a request that failed: <see cref="NotApplied"/> or <see cref="OutcomeUnknown"/>.</summary>
 /// <param name="Reason">The kind of failure.</param>
 /// <param name="Message">One line for a person, which names the cause.</param>
-public abstract record StoreFailure(FailureReason Reason, string Message) : StoreReply;
+public abstract record StoreFailure(FailureReason Reason, string Message) : StoreReply
+{
+    /// <summary>Whether a later attempt, or one at another node, may succeed as it is.</summary>
+    internal bool IsTransient => Reason is FailureReason.Unavailable or FailureReason.Busy;
+}
 
 /// <summary>The request was not applied and never will be. Nothing was changed.</summary>
 /// <param name="Reason">The kind of failure.</param>

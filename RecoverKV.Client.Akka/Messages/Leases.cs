@@ -1,15 +1,25 @@
 namespace RecoverKV.Client.Akka;
 
 /// <summary>
-/// Grants a lease. The reply is <see cref="LeaseGranted"/>. The lease expires, and its keys are deleted, unless the
-/// application sends <see cref="LeaseKeepAlive"/> in time.
+/// Grants a lease. The reply is <see cref="LeaseGranted"/>. The lease expires, and its keys are deleted, unless it
+/// has <see cref="KeepAlive"/>, or the application sends <see cref="LeaseKeepAlive"/> in time.
 /// </summary>
 /// <param name="TimeToLive">How long the lease outlives its grant or its last renewal.</param>
 public sealed record LeaseGrant(TimeSpan TimeToLive) : StoreWrite
 {
     /// <summary>A positive id for the lease, or 0 to have one assigned.</summary>
     public long Lease { get; init; }
+
+    /// <summary>Whether the store actor in the application renews the lease until the sender stops. The sender must be
+    /// an actor, which gets <see cref="LeaseLost"/> if the lease ends.</summary>
+    public bool KeepAlive { get; init; }
 }
+
+/// <summary>A lease with <see cref="LeaseGrant.KeepAlive"/> has ended, or could not be renewed and is about to expire.
+/// It is not renewed any more.</summary>
+/// <param name="Lease">The id of the lease.</param>
+/// <param name="Message">One line for a person, which names the cause.</param>
+public sealed record LeaseLost(long Lease, string Message) : StoreReply;
 
 /// <summary>The reply to <see cref="LeaseGrant"/>.</summary>
 /// <param name="Uid">The position of the grant in the order of all writes.</param>

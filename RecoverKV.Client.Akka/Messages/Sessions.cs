@@ -17,6 +17,9 @@ public abstract record StoreWrite : StoreRequest
     /// The number of the write within its <see cref="Session"/>. Count up from 1, and use a number for one write only.
     /// </summary>
     public long Number { get; init; }
+
+    /// <summary>Whether no earlier copy can be applied, so that a refusal of this one is final.</summary>
+    internal bool IsOnlyCopy { get; init; }
 }
 
 /// <summary>

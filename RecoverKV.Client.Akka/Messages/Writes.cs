@@ -75,6 +75,20 @@ public sealed record CompareAndSet : StoreWrite
 
     /// <summary>The <see cref="StoredValue.Uid"/> that the key must have, or 0 if the key must be absent.</summary>
     public long ExpectedUid { get; }
+
+    /// <summary>The <see cref="StoredValue.Revision"/> that the key must have, or 0 if the key must be absent. It is
+    /// null if the uid is compared.</summary>
+    public long? ExpectedRevision { get; private init; }
+
+    /// <summary>Creates a request to store bytes if the key was last put at <paramref name="revision"/>, or with 0, if
+    /// it is absent.</summary>
+    public static CompareAndSet AtRevision(Key key, ReadOnlySpan<byte> value, long revision) =>
+        new(key, value, 0) { ExpectedRevision = revision };
+
+    /// <summary>Creates a request to store a string if the key was last put at <paramref name="revision"/>, or with 0,
+    /// if it is absent.</summary>
+    public static CompareAndSet AtRevision(Key key, string value, long revision) =>
+        new(key, value, 0) { ExpectedRevision = revision };
 }
 
 /// <summary>The reply to a write that is committed, and so is on the disk of every in-sync replica.</summary>
@@ -98,8 +112,7 @@ public sealed record Written(long Uid, long Revision) : WriteReply(Uid, Revision
     public bool PreviousOmitted { get; init; }
 }
 
-/// <summary>The reply to a <see cref="CompareAndSet"/> whose key did not have the expected uid. Nothing changed.
-/// </summary>
+/// <summary>The reply to a <see cref="CompareAndSet"/> whose key was not as expected. Nothing changed.</summary>
 /// <param name="Uid">The position of the attempt in the order of all writes.</param>
 /// <param name="Revision">The revision at which the key was compared.</param>
 public sealed record ConditionFailed(long Uid, long Revision) : WriteReply(Uid, Revision)

@@ -28,19 +28,23 @@ internal static class Fields
         _ => KeyRange.OfBounds(range.From.Memory, null),
     };
 
-    internal static Proto.Session Encode(WriteSession session) =>
-        new() { Cluster = Encode(session.Cluster.ToByteArray(bigEndian: true).AsMemory()), Id = session.Id };
+    internal static ByteString Encode(Guid cluster) => Encode(cluster.ToByteArray(bigEndian: true).AsMemory());
 
-    /// <exception cref="FormatException">The cluster id has the wrong length.</exception>
-    internal static WriteSession Decode(Proto.Session session) => session.Cluster.Length == 16
-        ? new WriteSession(new Guid(session.Cluster.Span, bigEndian: true), session.Id)
-        : throw new FormatException("The cluster id of the session does not have 16 bytes.");
+    /// <exception cref="FormatException">The id has the wrong length.</exception>
+    internal static Guid DecodeCluster(ByteString id) => id.Length == 16
+        ? new Guid(id.Span, bigEndian: true)
+        : throw new FormatException("The cluster id does not have 16 bytes.");
+
+    internal static Proto.Session Encode(WriteSession session) =>
+        new() { Cluster = Encode(session.Cluster), Id = session.Id };
+
+    internal static WriteSession Decode(Proto.Session session) => new(DecodeCluster(session.Cluster), session.Id);
 
     internal static Proto.StoredValue? Encode(StoredValue? value) =>
-        value is null ? null : new() { Value = Encode(value.Bytes), Uid = value.Uid };
+        value is null ? null : new() { Value = Encode(value.Bytes), Uid = value.Uid, Revision = value.Revision };
 
     internal static StoredValue? Decode(Proto.StoredValue? value) =>
-        value is null ? null : new(new OwnedBytes(value.Value.Memory), value.Uid);
+        value is null ? null : new(new OwnedBytes(value.Value.Memory), value.Uid, value.Revision);
 
     internal static Proto.KeyValue Encode(KeyValue item) => new()
     {

@@ -8,6 +8,9 @@ internal static class FrameSizes
     /// <summary>The most bytes that Akka's envelope, with its two actor paths, may add to a message.</summary>
     internal const int Envelope = 4 * 1024;
 
+    /// <summary>The frame size of applications, which fits the replies of any node.</summary>
+    internal static readonly int OfClients = For(ClientLimits.FrameBytesMost);
+
     /// <summary>Returns the frame size that fits every message of a node with this
     /// <c>recoverkv.frame-size</c>.</summary>
     /// <remarks>

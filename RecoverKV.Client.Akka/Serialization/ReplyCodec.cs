@@ -67,6 +67,11 @@ internal static class ReplyCodec
         LeaseRenewed lease => new() { LeaseRenewed = new() { Id = lease.Lease, TimeToLive = lease.TimeToLive.Ticks } },
         LeaseRevoked lease => new() { LeaseRevoked = new() { Id = lease.Lease } },
         LeaseInfo lease => new() { LeaseInfo = Encode(lease) },
+        LeaseLost lost => new() { LeaseLost = new() { Id = lost.Lease, Message = lost.Message } },
+        NodeState(var cluster, var serves, var leads, var nodes) => new()
+        {
+            NodeState = new() { Cluster = Fields.Encode(cluster), Serves = serves, Leads = leads, Nodes = { nodes } },
+        },
         SessionOpened opened => new() { SessionOpened = Fields.Encode(opened.Session) },
         WatchStarted started => new() { Revision = started.Revision, WatchStarted = new() },
         WatchEvents batch => new() { WatchEvents = new() { Events = { batch.Events.Select(Encode) } } },
@@ -100,6 +105,9 @@ internal static class ReplyCodec
         Body.LeaseRenewed => new LeaseRenewed(reply.LeaseRenewed.Id, TimeSpan.FromTicks(reply.LeaseRenewed.TimeToLive)),
         Body.LeaseRevoked => new LeaseRevoked(reply.Uid, reply.Revision, reply.LeaseRevoked.Id),
         Body.LeaseInfo => Decode(reply.LeaseInfo),
+        Body.LeaseLost => new LeaseLost(reply.LeaseLost.Id, reply.LeaseLost.Message),
+        Body.NodeState when reply.NodeState is var node =>
+            new NodeState(Fields.DecodeCluster(node.Cluster), node.Serves, node.Leads, [.. node.Nodes]),
         Body.SessionOpened => new SessionOpened(Fields.Decode(reply.SessionOpened)),
         Body.WatchStarted => new WatchStarted(reply.Revision),
         Body.WatchEvents => new WatchEvents([.. reply.WatchEvents.Events.Select(Decode)]),

@@ -15,7 +15,7 @@ internal static class RequestCodec
         var request = EncodeBody(message);
         request.CorrelationId = message.CorrelationId;
         if (message is not StoreWrite write) return request;
-        request.Number = write.Number;
+        (request.Number, request.IsOnlyCopy) = (write.Number, write.IsOnlyCopy);
         if (write.Session is { } session) request.Session = Fields.Encode(session);
         return request;
     }
@@ -33,7 +33,7 @@ internal static class RequestCodec
             if (message is StoreWrite write && (request.Session is not null || request.Number != 0))
             {
                 WriteSession? session = request.Session is null ? null : Fields.Decode(request.Session);
-                message = write with { Session = session, Number = request.Number };
+                message = write with { Session = session, Number = request.Number, IsOnlyCopy = request.IsOnlyCopy };
             }
 
             return correlationId == 0 ? message : message with { CorrelationId = correlationId };
@@ -52,23 +52,20 @@ internal static class RequestCodec
         {
             Delete = new() { Key = Fields.Encode(delete.Key), ReturnPrevious = delete.ReturnPrevious },
         },
-        CompareAndSet swap => new()
-        {
-            CompareAndSet = new()
-            {
-                Key = Fields.Encode(swap.Key),
-                Value = Fields.Encode(swap.Value),
-                ExpectedUid = swap.ExpectedUid,
-            },
-        },
+        CompareAndSet { ExpectedRevision: null } swap => new() { CompareAndSet = Encode(swap) },
+        CompareAndSet swap => new() { CompareRevisionAndSet = Encode(swap) },
         GetRange range => new() { GetRange = Encode(range.Query, range.Consistency) },
         Transact transact => new() { Transact = Fields.Encode(CommandCodec.Encode(transact.Transaction)) },
-        LeaseGrant grant => new() { LeaseGrant = new() { Lease = grant.Lease, TimeToLive = grant.TimeToLive.Ticks } },
+        LeaseGrant(var time) grant => new()
+        {
+            LeaseGrant = new() { Lease = grant.Lease, TimeToLive = time.Ticks, KeepAlive = grant.KeepAlive },
+        },
         LeaseKeepAlive keep => new() { LeaseKeepAlive = keep.Lease },
         LeaseRevoke revoke => new() { LeaseRevoke = revoke.Lease },
         LeaseTimeToLive show => new() { LeaseTimeToLive = show.Lease },
         OpenSession => new() { OpenSession = new() },
         Watch watch => new() { Watch = Encode(watch.Range, watch.Options) },
+        NodeProbe => new() { NodeProbe = new() },
         WatchAck => new() { WatchAck = new() },
         WatchCancel => new() { WatchCancel = new() },
         UnreadableRequest unreadable => new() { Unreadable = unreadable.Reason },
@@ -84,17 +81,20 @@ internal static class RequestCodec
             new Delete(Fields.DecodeKey(request.Delete.Key)) { ReturnPrevious = request.Delete.ReturnPrevious },
         Body.CompareAndSet => new CompareAndSet(
             Fields.DecodeKey(request.CompareAndSet.Key), request.CompareAndSet.Value.Span,
-            request.CompareAndSet.ExpectedUid),
+            request.CompareAndSet.Expected),
+        Body.CompareRevisionAndSet when request.CompareRevisionAndSet is var swap =>
+            CompareAndSet.AtRevision(Fields.DecodeKey(swap.Key), swap.Value.Span, swap.Expected),
         Body.GetRange => Decode(request.GetRange),
         Body.Transact =>
             new Transact((Transaction)CommandCodec.Decode(OperationKind.Transaction, request.Transact.Memory, out _)),
-        Body.LeaseGrant =>
-            new LeaseGrant(TimeSpan.FromTicks(request.LeaseGrant.TimeToLive)) { Lease = request.LeaseGrant.Lease },
+        Body.LeaseGrant when request.LeaseGrant is var grant =>
+            new LeaseGrant(TimeSpan.FromTicks(grant.TimeToLive)) { Lease = grant.Lease, KeepAlive = grant.KeepAlive },
         Body.LeaseKeepAlive => new LeaseKeepAlive(request.LeaseKeepAlive),
         Body.LeaseRevoke => new LeaseRevoke(request.LeaseRevoke),
         Body.LeaseTimeToLive => new LeaseTimeToLive(request.LeaseTimeToLive),
         Body.OpenSession => new OpenSession(),
         Body.Watch => Decode(request.Watch),
+        Body.NodeProbe => new NodeProbe(),
         Body.WatchAck => WatchAck.Instance,
         Body.WatchCancel => WatchCancel.Instance,
         Body.Unreadable => new UnreadableRequest(LogSanitizer.Clean(request.Unreadable, 300)),
@@ -114,6 +114,13 @@ internal static class RequestCodec
         if (put.TimeToLive is { } timeToLive) encoded.TimeToLive = timeToLive.Ticks;
         return encoded;
     }
+
+    private static Proto.CompareAndSet Encode(CompareAndSet swap) => new()
+    {
+        Key = Fields.Encode(swap.Key),
+        Value = Fields.Encode(swap.Value),
+        Expected = swap.ExpectedRevision ?? swap.ExpectedUid,
+    };
 
     private static Put Decode(Proto.Put put) => new(Fields.DecodeKey(put.Key), put.Value.Span)
     {

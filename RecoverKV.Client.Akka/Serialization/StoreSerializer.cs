@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Serialization;
 using Google.Protobuf;
 
@@ -17,6 +18,7 @@ internal sealed class StoreSerializer : SerializerWithStringManifest
     internal const string ReplyManifest = "R";
     internal const string MaxRequestSetting = "recoverkv.client.max-request-size";
     private const string FrameSetting = "akka.remote.dot-netty.tcp.maximum-frame-size";
+    private const string TransportSetting = "akka.remote.dot-netty.tcp.transport-class";
 
     private readonly long _maxMessageBytes;
     private readonly long _maxRequestBytes;
@@ -27,6 +29,15 @@ internal sealed class StoreSerializer : SerializerWithStringManifest
         var config = system.Settings.Config;
         _maxMessageBytes = (config.GetByteSize(FrameSetting, null) ?? long.MaxValue) - FrameSizes.Envelope;
         _maxRequestBytes = Math.Min(_maxMessageBytes, config.GetByteSize(MaxRequestSetting, null) ?? long.MaxValue);
+        // With Akka's own transport, the application has connections of its own, and they share the setting.
+        if (config.GetByteSize(FrameSetting, null) == FrameSizes.OfClients
+            && config.GetString(TransportSetting, "").Contains(".DotNetty.", StringComparison.Ordinal))
+        {
+            system.Log.Warning(
+                "RecoverKvStore.SerializerConfig has raised {0} to {1} bytes for all connections of this actor system. "
+                + "Set it yourself, or use RecoverKvStore.RemoteProps, which needs no configuration.",
+                FrameSetting, FrameSizes.OfClients);
+        }
     }
 
     public override int Identifier => Id;

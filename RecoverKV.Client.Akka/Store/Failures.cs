@@ -32,11 +32,37 @@ internal static class Failures
         StoreFullException => Transient(request, FailureReason.StoreFull, failure.Message),
         NotDoneException => Transient(request, FailureReason.Unavailable, failure.Message),
         ObjectDisposedException => NotStarted(request, FailureReason.Unavailable, "the client was closed."),
+        OutcomeUnknownException { IsCallRefused: true } when request is StoreWrite { IsOnlyCopy: true } =>
+            new NotApplied(FailureReason.SessionExpired, "The write was not applied: its session has expired."),
         OutcomeUnknownException { IsSessionExpired: true } =>
             new OutcomeUnknown(FailureReason.SessionExpired, failure.Message),
         _ when request is StoreWrite => new OutcomeUnknown(FailureReason.Unavailable, failure.Message),
         _ => new NotApplied(FailureReason.Unavailable, failure.Message),
     };
+
+    /// <summary>The reply to a request that is given up without a final response.</summary>
+    internal static StoreFailure Unanswered(StoreRequest request, bool isUncertain, FailureReason reason, string why) =>
+        isUncertain && request is StoreWrite
+            ? new OutcomeUnknown(reason, $"The outcome of the write is unknown: {why}")
+            : NotStarted(request, reason, why);
+
+    internal static StoreFailure Stopped(StoreRequest request, bool mayBeApplied) =>
+        Unanswered(request, mayBeApplied, FailureReason.Unavailable, "the store actor has stopped.");
+
+    /// <summary>The reply of an actor whose client cannot serve any more; null if it can.</summary>
+    internal static StoreFailure? OfUnusable(StoreRequest request, RecoverKvClient client) =>
+        client.IsReplaced
+            ? NotStarted(request, FailureReason.ClusterReplaced, "the client's cluster was restored or replaced.")
+        : client.IsDisposed ? NotStarted(request, FailureReason.ClientClosed, "the client was closed.")
+        : null;
+
+    /// <summary>The last message of a watch whose store actor is gone.</summary>
+    internal static NotApplied WatchOfStopped { get; } =
+        new(FailureReason.Unavailable, "The watch ended: the store actor has stopped.");
+
+    /// <summary>Ends a watch or a kept lease. In the next cluster, its revisions or its id may mean others.</summary>
+    internal static NotApplied Replaced { get; } =
+        new(FailureReason.ClusterReplaced, "The cluster was restored or replaced.");
 
     /// <summary>Returns the failure of a call, and logs it if only a bug can have caused it.</summary>
     internal static Exception Logged(Exception failure, ILoggingAdapter log)
@@ -54,7 +80,7 @@ internal static class Failures
             : reply;
 
     private static StoreFailure Transient(StoreRequest request, FailureReason reason, string message) =>
-        request is StoreWrite { Session: not null }
+        request is StoreWrite { Session: not null, IsOnlyCopy: false }
             ? new OutcomeUnknown(reason, $"{message} An earlier copy of this numbered write may have been applied.")
             : new NotApplied(reason, message);
 }

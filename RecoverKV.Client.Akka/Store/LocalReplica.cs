@@ -7,6 +7,12 @@ namespace RecoverKV.Client.Akka.Store;
 /// <param name="CutOff">Ends the watches.</param>
 internal sealed record LocalReplica(IWriter? Writer, CancellationToken CutOff)
 {
+    /// <inheritdoc cref="NodeState.Serves"/>
+    public bool Serves { get; init; }
+
+    /// <inheritdoc cref="NodeState.Leads"/>
+    public bool Leads { get; init; }
+
     public static NotDoneException WatchEnded =>
         new("The watch ended: this node has lost contact with its cluster; use another node.");
 }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Akka.Store;
@@ -6,7 +7,7 @@ namespace RecoverKV.Client.Akka.Store;
 internal static class RequestCheck
 {
     /// <summary>Returns why a request is invalid, or null if it is not.</summary>
-    internal static string? Objection(StoreRequest request) => request switch
+    internal static string? Objection(StoreRequest request, IActorRef sender) => request switch
     {
         UnreadableRequest unreadable => unreadable.Reason,
         StoreWrite { Session: null, Number: not 0 } => "The write has a number but no session; send OpenSession first.",
@@ -14,6 +15,11 @@ internal static class RequestCheck
             "The session of the write is invalid; use the one from SessionOpened.",
         StoreWrite { Session: not null, Number: <= 0 and var number } =>
             $"Invalid number {number}; the numbers of a session start at 1.",
+        // A node must not keep a lease alive for an application that has died.
+        LeaseGrant { KeepAlive: true } when sender.Path.Address.HasGlobalScope =>
+            "KeepAlive needs a store actor in the sender's actor system; through this one, send LeaseKeepAlive.",
+        LeaseGrant { KeepAlive: true } when sender.Path.Elements is [] or ["deadLetters" or "temp", ..] =>
+            "KeepAlive needs an actor as its owner; send the request with Tell from that actor.",
         GetRange { Consistency: not (ReadConsistency.Linearizable or ReadConsistency.Stale) } range =>
             $"Invalid consistency level for a range: {range.Consistency}; expected Linearizable or Stale.",
         LeaseKeepAlive { Lease: <= 0 and var lease } => NoLease(lease),

@@ -4,9 +4,8 @@ using RecoverKV.Client.Writes;
 namespace RecoverKV.Client.Akka.Store;
 
 /// <summary>Answers the requests that are not written to the log. Thread-safe.</summary>
-/// <param name="deadline">How long a large read waits for its turn.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
-internal sealed class StoreReads(TimeSpan deadline)
+internal sealed class StoreReads
 {
     private readonly SemaphoreSlim _largeReads = new(StoreLimits.LargeReads);
 
@@ -15,14 +14,14 @@ internal sealed class StoreReads(TimeSpan deadline)
             ? new LeaseRenewed(lease, TimeSpan.FromMilliseconds(kept.TimeToLive))
             : NoLease(lease);
 
-    /// <summary>Returns the reply, or fails with the exception of the native client.</summary>
-    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client)
+    /// <summary>Returns the reply, or fails with the exception of the native client. A large read waits for its
+    /// turn until the deadline.</summary>
+    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client, TimeSpan deadline)
     {
         if (request is Get get)
         {
             var read = await client.GetAsync(get.Key, get.Consistency).ConfigureAwait(false);
-            var value = read.Version is { } found ? new StoredValue(new OwnedBytes(found.Value), found.Uid) : null;
-            return new ValueRead(get.Key, value) { Age = read.Age };
+            return new ValueRead(get.Key, StoredValue.Of(read.Version)) { Age = read.Age };
         }
 
         if (!await _largeReads.WaitAsync(deadline).ConfigureAwait(false))

@@ -32,12 +32,10 @@ internal static class StoreWrites
         return (request, result) switch
         {
             (OpenSession, _) => new SessionOpened(new WriteSession(writer.ClusterId, uid)),
-            (Put { ReturnPrevious: true }, { Transaction: { } outcome }) => new Written(uid, revision)
-            {
-                Previous = outcome.Outcomes is [{ Items: [var item] }]
-                    ? new(new OwnedBytes(item.Value), item.Uid) : null,
-                PreviousOmitted = outcome.Outcomes is not [{ More: false }],
-            },
+            (CompareAndSet { ExpectedRevision: not null }, { Transaction: { Succeeded: false } outcome }) =>
+                new ConditionFailed(uid, revision) { Current = ItemOf(outcome), CurrentOmitted = IsOmitted(outcome) },
+            (Put { ReturnPrevious: true } or CompareAndSet { ExpectedRevision: not null }, { Transaction: { } done }) =>
+                new Written(uid, revision) { Previous = ItemOf(done), PreviousOmitted = IsOmitted(done) },
             (Put or Delete or CompareAndSet, { Applied: true }) =>
                 new Written(uid, revision) { Previous = PreviousOf(result), PreviousOmitted = result.PreviousOmitted },
             (CompareAndSet, { Transaction: null }) => new ConditionFailed(uid, revision)
@@ -64,6 +62,9 @@ internal static class StoreWrites
             new([new(OperationKind.Put, put.Key, put.Value)], put.ReturnPrevious),
         Put put => new(AsTransaction(put)),
         Delete delete => new([new(OperationKind.Delete, delete.Key, default)], delete.ReturnPrevious),
+        CompareAndSet { ExpectedRevision: { } revision } swap => new(new Transaction(
+            [Condition.Unchanged(swap.Key, revision)],
+            [new TransactionOperation.Put(swap.Key, swap.Value, ReturnPrevious: true)], [Operation.Get(swap.Key)])),
         CompareAndSet swap => new([new(OperationKind.Put, swap.Key, swap.Value, swap.ExpectedUid)], true),
         Transact transact => new(transact.Transaction),
         LeaseGrant grant => new(new GrantLease(grant.Lease, Operation.MillisecondsOf(grant.TimeToLive))),
@@ -81,5 +82,11 @@ internal static class StoreWrites
         []);
 
     private static StoredValue? PreviousOf(WriteResult result) =>
-        result.Previous is [{ } version] ? new StoredValue(new OwnedBytes(version.Value), version.Uid) : null;
+        result.Previous is [var version] ? StoredValue.Of(version) : null;
+
+    private static StoredValue? ItemOf(TransactionOutcome outcome) => outcome.Outcomes is [{ Items: [var item] }]
+        ? new(new OwnedBytes(item.Value), item.Uid, item.ModRevision)
+        : null;
+
+    private static bool IsOmitted(TransactionOutcome outcome) => outcome.Outcomes is not [{ More: false }];
 }

@@ -82,8 +82,7 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
 
     protected override void PostStop()
     {
-        if (!_hasEnded)
-            Send(new NotApplied(FailureReason.Unavailable, "The watch ended: the store actor has stopped."));
+        if (!_hasEnded) Send(Failures.WatchOfStopped);
         Close();
     }
 
@@ -139,6 +138,7 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
 
             // The enumeration of a watch ends only with an exception.
             if (cutOff.IsCancellationRequested) _failure = Failures.Of(request, LocalReplica.WatchEnded);
+            else if (client.IsReplaced) _failure = Failures.Replaced;
             else if (_next.Exception is { } failure)
                 _failure = Failures.Of(request, Failures.Logged(failure, Context.GetLogger()));
             else Take(_events!.Current);

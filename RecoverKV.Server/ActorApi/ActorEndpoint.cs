@@ -6,6 +6,8 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Akka.Remote;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Store;
 
@@ -155,6 +157,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         try
         {
             string? objection = null;
+            var user = Principal.Anonymous;
             if (_credentials is not null && await IsPlainClientAsync(socket, timeout))
             {
                 objection = "it does not use TLS";
@@ -162,8 +165,8 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             else if (_credentials is not null)
             {
                 var secured = await _credentials.Current.AcceptAsync(stream, timeout);
-                secured.Certificate?.Dispose();
-                (stream, objection) = (secured.Stream, secured.Objection);
+                using var certificate = secured.Certificate;
+                (stream, objection, user) = (secured.Stream, secured.Objection, Principal.Of(certificate));
             }
 
             if (objection is not null) Reject(objection);
@@ -175,10 +178,15 @@ internal sealed class ActorEndpoint : IAsyncDisposable
                 return null;
             }
 
-            if (objection is not null) return null;
+            if (objection is not null)
+            {
+                await Handshake.SendAsync(stream, TransportLink.RefusalOf(objection), timeout);
+                return null;
+            }
+
             if (await Handshake.ReceiveAsync(stream, incoming, timeout) is not { } handshake) return null;
-            return client = new AcceptedClient(
-                socket, stream, incoming, from, handshake, RemoteFrames.OriginOf(handshake));
+            var origin = RemoteFrames.OriginOf(handshake);
+            return client = new AcceptedClient(socket, stream, incoming, from, handshake, origin) { User = user };
         }
         catch (Exception e) when (e is InvalidDataException or FormatException or IOException { InnerException: null })
         {
@@ -196,12 +204,11 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             + (_credentials is null ? "without TLS." : "with mutual TLS."));
     }
 
-    /// <summary>Whether a client of another port has connected without TLS.</summary>
+    /// <summary>Whether a client has connected without TLS, whose first record begins with 0x16 and 3.</summary>
     private static async Task<bool> IsPlainClientAsync(Socket socket, CancellationToken timeout)
     {
-        var buffer = new byte[64];
-        var length = await socket.ReceiveAsync(buffer, SocketFlags.Peek, timeout);
-        return IsOtherClient(buffer.AsSpan(0, length));
+        var first = new byte[2];
+        return await socket.ReceiveAsync(first, SocketFlags.Peek, timeout) == 2 && first is not [0x16, 3];
     }
 
     private static bool IsOtherClient(ReadOnlySpan<byte> first) =>
@@ -224,4 +231,8 @@ internal sealed class ActorEndpoint : IAsyncDisposable
 /// <param name="Handshake">The first frame. It is the same for every connection of one actor system.</param>
 /// <param name="Origin">The address that the client's actor system claims, as <c>system@host:port</c>.</param>
 internal sealed record AcceptedClient(
-    Socket Socket, Stream Stream, FrameReader Incoming, IPEndPoint From, byte[] Handshake, string Origin);
+    Socket Socket, Stream Stream, FrameReader Incoming, IPEndPoint From, byte[] Handshake, string Origin)
+{
+    /// <summary>The user of its certificate.</summary>
+    public Principal User { get; init; } = Principal.Anonymous;
+}

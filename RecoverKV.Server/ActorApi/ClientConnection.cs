@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -22,6 +23,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     private readonly ClientConnections _all;
     private readonly FrameLink _link;
     private IHandleEventListener? _listener;
+    private byte[]? _ownPrefix;
     private bool _hasAnswered;
     private long _lastHeard = Environment.TickCount64;
     private ulong _nextSequence;
@@ -89,7 +91,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         try
         {
             if (Admit(RemoteFrames.Summarize(frame)))
-                _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
+                _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(WithOwnSender(frame))));
         }
         catch (FormatException)
         {
@@ -133,6 +135,21 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         if (sequence > _nextSequence) return false;
         if (sequence == _nextSequence) _nextSequence++;
         return true;
+    }
+
+    /// <summary>The sender of a message decides its user. One that is missing, or is not of this client's user,
+    /// becomes the client's dead letters.</summary>
+    private byte[] WithOwnSender(byte[] frame)
+    {
+        if (_all.Users.AreOne || RemoteFrames.SenderOf(frame) is not { Span: var sender }
+            || _ownPrefix is not null && sender.StartsWith(_ownPrefix))
+            return frame;
+        if (!ActorPath.TryParse(Encoding.UTF8.GetString(sender), out var path)
+            || _all.Users.Of(path.Address) != Client.User)
+            return RemoteFrames.WithSender(frame, $"akka.{LocalAddress.Protocol}://{Client.Origin}/deadLetters");
+        if (RemoteFrames.OriginOf(path.Address.System, path.Address.Host, path.Address.Port) == Client.Origin)
+            _ownPrefix = Encoding.UTF8.GetBytes($"{path.Address}/");
+        return frame;
     }
 
     private static string? HostOf(AcceptedClient client) => Hosts.Normalize($"{client.From.Address}", bare: true);

@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server.ActorApi;
@@ -34,6 +35,8 @@ internal sealed class ClientConnections(
 
     public Address Address => address;
 
+    public int Count => _byOrigin.Count;
+
     public int FrameSize => frameSize;
 
     public RateLimitedLog Warnings => warnings;
@@ -49,6 +52,8 @@ internal sealed class ClientConnections(
     public long MaxUnreadBytes => 2 * congestedBytes + frameSize;
 
     public required FrontErrors Errors { get; init; }
+
+    public ClientUsers Users { get; init; } = new(Principal.Anonymous);
 
     /// <summary>Whether the actor system has stopped taking connections.</summary>
     public bool IsClosed => _isClosed;
@@ -66,6 +71,7 @@ internal sealed class ClientConnections(
     public async Task<bool> TryAddAsync(AcceptedClient client)
     {
         var listener = await Listener.Task;
+        if (!Users.Keep(client)) return Refuse(client, $"the address {client.Origin} is in use by another user");
         if (_byOrigin.TryGetValue(client.Origin, out var old) && old.Client.Handshake.SequenceEqual(client.Handshake))
         {
             // The same actor system has given up a connection that still looks open here.
@@ -73,7 +79,7 @@ internal sealed class ClientConnections(
             await Task.Delay(Replacement);
         }
 
-        if (_byOrigin.Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
+        if (Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
         if (buffers?.Connections.Free <= 0) return Refuse(client, "the node has no memory for another connection");
         client.Incoming.MaxLength = frameSize;
         client.Incoming.Skipping = length => warnings.Add(
@@ -122,7 +128,13 @@ internal sealed class ClientConnections(
         while (!_isClosed)
         {
             await Task.Delay(TimeSpan.FromSeconds(1));
-            foreach (var connection in _byOrigin.Values) connection.Sweep(Environment.TickCount64);
+            foreach (var connection in _byOrigin.Values)
+            {
+                connection.Sweep(Environment.TickCount64);
+                Users.Keep(connection.Client);
+            }
+
+            Users.Sweep();
         }
     }
 }

@@ -2,31 +2,25 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Threading;
-using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
-using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.ActorApi;
 
-/// <summary>The actor system behind the port of the actor API. It has the store actor, which serves the
-/// default space, and <see cref="SpaceStores"/>. The node's <c>akka</c> settings do not apply to it.</summary>
+/// <summary>The actor system behind the port of the actor API. It has <see cref="SpaceStores"/>. The node's
+/// <c>akka</c> settings do not apply to it.</summary>
 internal sealed class EndpointSystem
 {
-    public const string Name = "recoverkv";
+    public const string Name = RecoverKvStore.NodeSystem;
     public const string StoreName = "store";
 
     private EndpointSystem(ActorSystem system, ClientConnections connections) =>
         (System, Connections) = (system, connections);
-
-    public static RecoverKvClientOptions ClientOptions { get; } = new() { UserSetting = "recoverkv.actors.user" };
 
     public ActorSystem System { get; }
 
@@ -49,6 +43,7 @@ internal sealed class EndpointSystem
             settings.Memory.Total)
         {
             Errors = errors,
+            Users = new(settings.ActorApi is { Tls: true, User: "" } ? null : Principal.Named(settings.ActorApi.User)),
         };
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConfigOf(connections.FrameSize)),
@@ -57,30 +52,9 @@ internal sealed class EndpointSystem
         var system = await Task.Factory.StartNew(
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        RequestObserver observer = new ActorRequests(metrics).Answered;
-        ClientSource Connect() => node.ClientOf(Principal.Named(settings.ActorApi.User), ClientOptions);
-        var limits = LimitsOf(settings, settings.Memory);
-        var store = system.ActorOf(
-            StoreActor.PropsFor(Connect, limits, observer, () => ReplicaOf(node, node.CutOff)), StoreName);
-        system.ActorOf(SpaceStores.PropsFor(node, store, observer), SpaceStores.Name);
+        var stores = system.ActorOf(SpaceStores.PropsFor(node, connections.Users), SpaceStores.Name);
+        system.ActorOf(SpaceStores.PropsOfDefault(stores), StoreName);
         return new EndpointSystem(system, connections);
-    }
-
-    /// <summary>Null if this node has no replica of the key space.</summary>
-    public static LocalReplica? ReplicaOf(NodeStore? space, CancellationToken cutOff = default)
-    {
-        if (space is not { IsOutside: false }) return null;
-        var writer = space.WriterOf(Principal.Named(space.Settings.ActorApi.User), WritePromise.InOrder);
-        return new LocalReplica(writer.IsReady ? writer : null, cutOff);
-    }
-
-    /// <summary>The limits of a store actor whose key space has this memory.</summary>
-    public static StoreLimits LimitsOf(NodeSettings settings, MemoryBudget memory)
-    {
-        var api = settings.ActorApi;
-        var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches, IsShared = true };
-        // A request is held as its frame, as a message and as an encoded write.
-        return limits with { RequestBytes = Math.Min(limits.RequestBytes, memory.Requests / 3) };
     }
 
     /// <summary>Answers the requests in flight with failures, and terminates the system.</summary>

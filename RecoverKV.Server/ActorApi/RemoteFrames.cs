@@ -14,7 +14,7 @@ internal static class RemoteFrames
 
     // Field numbers of Akka's messages.
     private const int Payload = 1, Instruction = 2, HandshakeInfo = 2, Origin = 1;
-    private const int Envelope = 2, Message = 2, Bytes = 1, Sequence = 5;
+    private const int Envelope = 2, Message = 2, Bytes = 1, Sender = 4, Path = 1, Sequence = 5;
 
     private const long NoSequenceNumber = -1;
     private const int AssociateCommand = 1, HeartbeatCommand = 3;
@@ -24,7 +24,9 @@ internal static class RemoteFrames
     {
         var origin = new WireMessage(Field(handshake, Instruction, HandshakeInfo, Origin));
         var (system, host, port) = (origin.String(1), origin.String(2), origin.Int(3));
+        // With one of these characters, a path that begins with the address could name another one.
         return CommandOf(handshake) == AssociateCommand && system.Length > 0 && host.Length > 0
+            && !$"{system}{host}".AsSpan().ContainsAny("/@#?")
             ? OriginOf(system, host, port)
             : throw new FormatException("it did not send Akka's handshake");
     }
@@ -52,6 +54,24 @@ internal static class RemoteFrames
         return new FrameSummary(
             command is not (0 or HeartbeatCommand), frame.Length - Field(envelope, Message, Bytes).Length,
             sequence == NoSequenceNumber ? null : (ulong)sequence);
+    }
+
+    /// <summary>Returns the path of a message's sender in UTF-8, which may be empty; null for any other frame.
+    /// </summary>
+    public static ReadOnlyMemory<byte>? SenderOf(byte[] frame) =>
+        Field(frame, Payload, Envelope) is { IsEmpty: false } envelope
+            ? Field(envelope, Sender, Path)
+            : default(ReadOnlyMemory<byte>?);
+
+    /// <summary>Returns a message with another sender. Protobuf merges the added envelope into the first.</summary>
+    public static byte[] WithSender(byte[] frame, string path)
+    {
+        WireWriter sender = new(), envelope = new(), added = new(), result = new();
+        sender.String(Path, path);
+        envelope.Bytes(Sender, sender.Written);
+        added.Bytes(Envelope, envelope.Written);
+        result.Bytes(Payload, [.. Field(frame, Payload).Span, .. added.Written]);
+        return result.ToArray();
     }
 
     /// <summary>Returns the bytes of a serialized actor selection that are not the message inside it.</summary>

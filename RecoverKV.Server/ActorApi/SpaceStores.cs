@@ -1,5 +1,7 @@
 using Akka.Actor;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Store;
@@ -13,16 +15,21 @@ using Failures = RecoverKV.Client.Akka.Store.Failures;
 
 namespace RecoverKV.Server.ActorApi;
 
-/// <summary>Serves <c>/user/spaces/NAME</c>. The store actor of a key space starts with its first request, and stops
-/// when the space is deleted. It has a client of its own, so it needs no replica here and outlasts a move.</summary>
-internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, RequestObserver observer)
-    : UntypedActor, IWithTimers
+/// <summary>Serves <c>/user/spaces/NAME</c>, and what is sent to <c>/user/store</c>. Each user has its own store actor
+/// in a key space. It starts with the first request, and stops when the space is deleted or the user has left. It has a
+/// client of its own, so it needs no replica here and outlasts a move.</summary>
+internal sealed class SpaceStores(NodeStore node, ClientUsers users) : UntypedActor, IWithTimers
 {
     public const string Name = "spaces";
 
-    private readonly Dictionary<Guid, IActorRef> _stores = [];
+    private static readonly RecoverKvClientOptions ClientOptions = new() { UserSetting = "recoverkv.actors.user" };
 
-    private sealed record Addressed(string Space, object Message);
+    // A null id stands for this node's own replica of the default space.
+    private readonly Dictionary<(Guid? Space, Principal User), (IActorRef Actor, Admission Admission)> _stores = [];
+    private readonly StoreAddresses _addresses = new(node);
+
+    // The space is null for /user/store.
+    private sealed record Addressed(string? Space, object Message);
 
     private sealed record Sweep;
 
@@ -32,8 +39,9 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
 
     private SpaceHost? Host => Spaces?.Host;
 
-    public static Props PropsFor(NodeStore node, IActorRef defaultStore, RequestObserver observer) =>
-        Props.Create(() => new SpaceStores(node, defaultStore, observer));
+    public static Props PropsFor(NodeStore node, ClientUsers users) => Props.Create(() => new SpaceStores(node, users));
+
+    public static Props PropsOfDefault(IActorRef stores) => Props.Create(() => new DefaultStore(stores));
 
     /// <summary>Moves the name of a space from a selection's path into its message, because Akka's untrusted mode
     /// admits only a fixed list of paths.</summary>
@@ -42,24 +50,29 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
             ? new ActorSelectionMessage(new Addressed(space.Name, selection.Message), selection.Elements[..2])
             : selection;
 
+    protected override void PreStart() =>
+        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case Addressed(var space, var inner) when StoreOf(space) is { } store:
-                store.Forward(inner);
+                store.Tell(
+                    inner is NodeProbe probe ? probe with { Nodes = _addresses.Current() } : inner,
+                    Sender.Path.Name == "deadLetters" ? ActorRefs.NoSender : Sender);
                 break;
             case Addressed(_, Identify identify):
                 Sender.Tell(new ActorIdentity(identify.MessageId, null));
                 break;
-            case Addressed(var space, StoreRequest request):
+            case Addressed({ } space, StoreRequest request):
                 Refuse(space, request);
                 break;
             case StoreRequest request:
                 Refuse("", request);
                 break;
             case Sweep:
-                StopDeleted();
+                StopUnused();
                 break;
             default:
                 Unhandled(message);
@@ -76,30 +89,65 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
         Sender.Tell(failure with { CorrelationId = request.CorrelationId });
     }
 
-    private IActorRef? StoreOf(string name)
+    private IActorRef? StoreOf(string? name)
     {
+        if (users.Of(Sender.Path.Address) is not { } user) return null;
+        var space = name is null ? null : Host?.Resolve(name);
+        if (space is null && name is not (null or SpaceName.Default)) return null;
         // A spare that has become a member keeps the actor that has its clients' watches and writes.
-        if (Host?.Resolve(name) is not { } space)
-            return name == SpaceName.Default ? _stores.GetValueOrDefault(Guid.Empty, defaultStore) : null;
-        if (_stores.TryGetValue(space.Id, out var running)) return running;
-        var settings = node.Settings;
-        var props = StoreActor.PropsFor(
-            () => node.ClientOf(
-                Principal.Named(settings.ActorApi.User), EndpointSystem.ClientOptions with { Space = name },
-                followsNewCluster: name == SpaceName.Default, () => Spaces!.Locate(name)),
-            EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer,
-            () => EndpointSystem.ReplicaOf(Host?.Find(space.Id) is { Service: Service.Full } own ? own.Store : null));
-        if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
-        return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
+        var id = space?.Id ?? (name is not null && _stores.ContainsKey((Guid.Empty, user)) ? Guid.Empty : null);
+        if (_stores.TryGetValue((id, user), out var running)) return running.Actor;
+
+        var memory = space is null ? node.Settings.Memory : node.Settings.Memory.ForQuota(space.Quota);
+        var admission = _stores.FirstOrDefault(other => other.Key.Space == id).Value.Admission ?? AdmissionOf(memory);
+        var props = space is null
+            ? StoreActor.PropsFor(
+                () => node.ClientOf(user, ClientOptions), () => admission, () => ReplicaOf(node, user, node.CutOff))
+            : StoreActor.PropsFor(
+                () => node.ClientOf(
+                    user, ClientOptions with { Space = name }, followsNewCluster: name == SpaceName.Default,
+                    () => Spaces!.Locate(name!)),
+                () => admission,
+                () => ReplicaOf(Host?.Find(space.Id) is { Service: Service.Full } own ? own.Store : null, user));
+        // Whoever knows the name can act as the user.
+        return (_stores[(id, user)] = (Context.ActorOf(props, $"{Guid.NewGuid():N}"), admission)).Actor;
     }
 
-    private void StopDeleted()
+    private Admission AdmissionOf(MemoryBudget memory)
     {
-        foreach (var (id, store) in _stores)
+        var api = node.Settings.ActorApi;
+        var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches, IsShared = true };
+        // A request is held as its frame, as a message and as an encoded write.
+        limits = limits with { RequestBytes = Math.Min(limits.RequestBytes, memory.Requests / 3) };
+        return new Admission(limits, new ActorRequests(node.Metrics).Answered);
+    }
+
+    // Null if this node has no replica of the key space.
+    private LocalReplica? ReplicaOf(NodeStore? space, Principal user, CancellationToken cutOff = default)
+    {
+        if (space is not { IsOutside: false }) return null;
+        var writer = space.WriterOf(user, WritePromise.InOrder);
+        return new LocalReplica(writer.IsReady ? writer : null, cutOff)
         {
-            if (Host?.Catalogue.Current.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Deleted }) continue;
+            Serves = writer.IsReady && !node.IsDraining && space.Progress is { HasServed: true, LacksSequencer: false },
+            Leads = space.Progress is { Leads: true },
+        };
+    }
+
+    private void StopUnused()
+    {
+        var isRecent = users.Recent();
+        foreach (var ((id, user), (store, _)) in _stores)
+        {
+            var space = id is null ? null : Host?.Catalogue.Current.ById.GetValueOrDefault(id.Value);
+            if (isRecent(user) && space is not { Phase: SpacePhase.Deleted }) continue;
             Context.Stop(store);
-            _stores.Remove(id);
+            _stores.Remove((id, user));
         }
+    }
+
+    private sealed class DefaultStore(IActorRef stores) : UntypedActor
+    {
+        protected override void OnReceive(object message) => stores.Forward(new Addressed(null, message));
     }
 }

@@ -13,8 +13,9 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Server.Testing;
 
 /// <summary>
-/// A real cluster in this process, for an application's tests. Its nodes serve the native protocol and etcd's API on
-/// free loopback ports, and keep their data in a temporary directory. Any number of clusters can run at the same time.
+/// A real cluster in this process, for an application's tests. Its nodes serve the native protocol, the actor API and
+/// etcd's API on free loopback ports, and keep their data in a temporary directory. Any number of clusters can run at
+/// the same time.
 /// </summary>
 public sealed class RecoverKvTestCluster : IAsyncDisposable
 {
@@ -46,6 +47,9 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
 
     /// <summary>The URL of etcd's API on each node.</summary>
     public IReadOnlyList<string> EtcdUrls => [.. _nodes.Select(node => node.Server.EtcdUrl).OfType<string>()];
+
+    /// <summary>The address of the store actor of each node.</summary>
+    public IReadOnlyList<string> ActorPaths => [.. _nodes.Select(node => node.Server.ActorPath).OfType<string>()];
 
     /// <summary>A connected client. The cluster disposes it.</summary>
     public RecoverKvClient Client => _client!;
@@ -137,7 +141,7 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
                   etcd { enabled = on, port = {{Port(i, 1)}}, advertise = [{{Addresses(1)}}] }
                   etcd.space-port-offset = {{i}}
                   http.port = {{Port(i, 2)}}
-                  actors.port = {{Port(i, 3)}}
+                  actors { enabled = on, port = {{Port(i, 3)}} }
                   grpc { host = 127.0.0.1, port = {{Port(i, 4)}} }
                 }
                 {{settings}}

@@ -52,7 +52,8 @@ internal static class ActorApiTargets
             {
                 var message = StoreSerializer.Decode(
                     bytes, isReply ? StoreSerializer.ReplyManifest : StoreSerializer.RequestManifest);
-                if (message is StoreRequest request && RequestCheck.Objection(request) is null)
+                if (message is StoreRequest request
+                    && RequestCheck.Objection(request, Akka.Actor.ActorRefs.Nobody) is null)
                     RequestCheck.SizeOf(request);
                 Encode(message);
             },
@@ -87,6 +88,7 @@ internal static class ActorApiTargets
         {
             // After the first frame, a handshake ends the association.
             if (RemoteFrames.Summarize(bytes).IsFarewell) RemoteFrames.OriginOf(bytes);
+            else if (RemoteFrames.SenderOf(bytes) is not null) RemoteFrames.WithSender(bytes, "sender");
         },
         e => e is FormatException);
 

@@ -28,11 +28,10 @@ for n in 1 2 3; do within "node$n is in sync" "grep -q 'is in sync' node$n.log";
 eval "$(line 'run --project docs/samples')" >> writer.log 2>&1 &
 goes_on
 
-# On a slow machine, the sample may have left node1 already.
-n=$(sed -n 's/^counter.*:1407//p' writer.log | tail -n 1)
+# The sample writes through the sequencer.
+n=$(sed -n 's/.*serves as a follower of node\([1-3]\).*/\1/p' node?.log | tail -n 1)
 kill -9 "$(sed -n 's/.*(process \([0-9]*\)).*/\1/p' "node$n.log")" || fail "node$n did not log its process id"
 goes_on
-grep -q "1407$n did not reply" writer.log || fail "the sample did not miss node$n"
 
 start "$n"
 within "node$n is in sync again" "grep -q 'is in sync' node$n.log"

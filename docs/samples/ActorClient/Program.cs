@@ -5,43 +5,31 @@ using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 
 var address = args is [var given] ? given : "akka.tcp://recoverkv@127.0.0.1:14071/user/store";
-var timeout = TimeSpan.FromSeconds(15);
 
-var system = ActorSystem.Create("app", RecoverKvStore.RemoteConfig);
-try
+using var system = ActorSystem.Create("app");
+var store = system.ActorOf(RecoverKvStore.RemoteProps([address]));
+
+// Every request is answered, with its result or with a StoreFailure.
+var reply = await store.Ask(new Put("k", "v"));
+if (reply is not Written written) return Fail($"The put failed: {reply}");
+Console.WriteLine($"put k = v at uid {written.Uid}");
+
+reply = await store.Ask(new Get("k"));
+if (reply is not ValueRead read) return Fail($"The get failed: {reply}");
+Console.WriteLine($"get k = {read.Text}");
+
+// The sender of a Watch is its subscriber. This watch reports every change after the put.
+var watcher = system.ActorOf(Props.Create(() => new Watcher()));
+store.Tell(new Watch("k") { Options = new() { FromRevision = written.Revision + 1 } }, watcher);
+
+foreach (var write in new StoreWrite[] { CompareAndSet.AtRevision("k", "w", written.Revision), new Delete("k") })
 {
-    var store = system.ActorSelection(address);
-
-    // Every request is answered, with its result or with a StoreFailure.
-    var reply = await store.Ask(new Put("k", "v"), timeout);
-    if (reply is not Written written) return Fail($"The put failed: {reply}");
-    Console.WriteLine($"put k = v at uid {written.Uid}");
-
-    reply = await store.Ask(new Get("k"), timeout);
-    if (reply is not ValueRead read) return Fail($"The get failed: {reply}");
-    Console.WriteLine($"get k = {read.Text}");
-
-    // The sender of a Watch is its subscriber. This watch reports every change after the put.
-    var watcher = system.ActorOf(Props.Create(() => new Watcher()));
-    store.Tell(new Watch("k") { Options = new() { FromRevision = written.Revision + 1 } }, watcher);
-
-    foreach (var write in new StoreWrite[] { new CompareAndSet("k", "w", written.Uid), new Delete("k") })
-    {
-        reply = await store.Ask(write, timeout);
-        if (reply is not Written) return Fail($"The write failed: {reply}");
-    }
-
-    await watcher.WatchAsync().WaitAsync(timeout);
-    return 0;
+    reply = await store.Ask(write);
+    if (reply is not Written) return Fail($"The write failed: {reply}");
 }
-catch (Exception e) when (e is AskTimeoutException or TimeoutException)
-{
-    return Fail($"No reply from {address}. Is the cluster running?");
-}
-finally
-{
-    await system.Terminate();
-}
+
+await watcher.WatchAsync();
+return 0;
 
 static int Fail(string message)
 {

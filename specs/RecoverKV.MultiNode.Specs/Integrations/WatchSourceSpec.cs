@@ -85,7 +85,7 @@ public sealed class WatchSourceSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfi
         await store.Ask<Written>(new Put("k", "v"));
         await ExpectMsgAsync("v");
         var server = (await node.ActorApi.SystemAsync()).System;
-        var watch = await server.ActorSelection("/user/store/*").ResolveOne(TestCluster.Timeout);
+        var watch = await server.ActorSelection("/user/spaces/*/watch-*").ResolveOne(TestCluster.Timeout);
 
         killSwitch.Shutdown();
         await watch.WatchAsync().WaitAsync(TestCluster.Timeout);

@@ -55,12 +55,13 @@ public sealed partial class ManualSpec
         Assert.DoesNotContain(ReleasedLinks, link => IsBroken(Index, link));
 
     [Fact]
-    public void Every_Ask_has_a_timeout()
+    public void Every_Ask_goes_to_the_actor_that_always_replies()
     {
-        var asks = Pages.Append(Path.Combine(Repository.Root, "RecoverKV.Client.Akka", "README.md"))
-            .SelectMany(File.ReadLines).Where(line => Ask().IsMatch(line)).ToList();
-        Assert.NotEmpty(asks);
-        Assert.All(asks, line => Assert.Contains(", timeout)", line, StringComparison.Ordinal));
+        var pages = Pages.Append(Path.Combine(Repository.Root, "RecoverKV.Client.Akka", "README.md"))
+            .Where(page => File.ReadLines(page).Any(Ask().IsMatch)).Select(File.ReadAllText).ToList();
+        Assert.NotEmpty(pages);
+        Assert.All(pages, text => Assert.Matches(@"var store = \w+\.ActorOf\(RecoverKvStore\.RemoteProps", text));
+        Assert.All(pages, text => Assert.DoesNotMatch(@"= \w+\.ActorSelection", text));
     }
 
     [Fact]

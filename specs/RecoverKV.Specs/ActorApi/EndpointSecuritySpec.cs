@@ -84,17 +84,18 @@ public sealed class EndpointSecuritySpec : IDisposable
     }
 
     [Fact]
-    public void A_client_checks_the_CA_and_the_host_name_of_the_node()
+    public async Task A_client_checks_the_host_name_of_the_node_and_needs_a_certificate()
     {
+        await using var node = await ServingNode.StartAsync(_certificates.Settings("a"));
         var own = _certificates.Own.ClientOptions("client");
-        var validator = RemoteTls.SetupFor(own).CustomValidator!;
-        bool Trusts(string certificate, string host) => validator(
-            _certificates[certificate], null, $"ssl.tcp://recoverkv@{host}:14071", SslPolicyErrors.None,
-            Akka.Event.NoLogger.Instance);
-        Assert.Equal(
-            (true, false, false), (Trusts("a", "127.0.0.1"), Trusts("a", "other"), Trusts("foreign", "127.0.0.1")));
         Assert.Throws<ArgumentException>(
             () => RecoverKvStore.RemoteSetup(new TlsOptions { Authority = own.Authority }));
+
+        // This spelling of the loopback address is not in the node's certificate.
+        using var system = ActorSystem.Create("app", Quiet);
+        var store = system.ActorOf(
+            RecoverKvStore.RemoteProps([node.Endpoint.StorePath.Replace("127.0.0.1", "[::ffff:127.0.0.1]")], own));
+        Assert.Contains("is not valid for the host", (await store.Ask<NotApplied>(new Get("k"))).Message);
     }
 
     private static NodeSettings Load(string settings) => NodeSettings.Load(NodeSettings.Parse($$"""
@@ -106,7 +107,7 @@ public sealed class EndpointSecuritySpec : IDisposable
         }
         """));
 
-    /// <summary>Sends Akka's handshake, and returns whether the endpoint answers it or closes the connection.</summary>
+    /// <summary>Sends Akka's handshake, and returns whether the endpoint accepts it.</summary>
     private static async Task<bool> IsAnsweredAsync(
         ServingNode node, X509Certificate2? certificate, bool usesTls = true)
     {
@@ -129,7 +130,8 @@ public sealed class EndpointSecuritySpec : IDisposable
 
             var hello = AkkaFrames.Instruction(AkkaFrames.AssociateCommand, AkkaFrames.Handshake("127.0.0.1", 1));
             await Handshake.SendAsync(stream, hello, limit.Token);
-            return await Handshake.ReceiveAsync(stream, new FrameReader(1024), limit.Token) is not null;
+            return await Handshake.ReceiveAsync(stream, new FrameReader(1024), limit.Token) is { } answer
+                && !answer.AsSpan().StartsWith(AkkaFrames.Instruction(AkkaFrames.DisassociateCommand));
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {

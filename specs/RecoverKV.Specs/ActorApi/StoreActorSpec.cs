@@ -23,6 +23,10 @@ public sealed class RemoteStoreSpec(SharedNode shared) : StoreActorSpec, IClassF
     }
 
     [Fact]
+    public Task A_node_keeps_no_lease_alive_for_a_client() => RefusedAsync(
+        Store, new LeaseGrant(TimeSpan.FromSeconds(5)) { KeepAlive = true }, FailureReason.Invalid, "LeaseKeepAlive");
+
+    [Fact]
     public async Task A_request_larger_than_a_frame_is_refused_with_the_setting_that_limits_it()
     {
         Store.Tell(new Put("huge", new byte[5 << 20]) { CorrelationId = 7 }, TestActor);
@@ -43,8 +47,52 @@ public sealed class RemoteStoreSpec(SharedNode shared) : StoreActorSpec, IClassF
     }
 }
 
+/// <summary>The same messages, sent to the cluster actor.</summary>
+public sealed class ClusterStoreSpec(SharedNode shared) : OwnStoreSpec, IClassFixture<SharedNode>
+{
+    protected override ICanTell Store =>
+        field ??= Sys.ActorOf(RecoverKvStore.RemoteProps([shared.Node.Endpoint.StorePath], null, ServingNode.Limit));
+
+    protected override ICanTell OtherStore => Sys.ActorOf(RecoverKvStore.Props([shared.Node.Contact]));
+
+    [Fact]
+    public async Task A_write_whose_session_was_evicted_gets_a_new_one()
+    {
+        await using var node = await ServingNode.StartAsync();
+        var store = Sys.ActorOf(RecoverKvStore.RemoteProps([node.Endpoint.StorePath], null, ServingNode.Limit));
+        await AskAsync<Written>(store, new Put("k", "first"));
+        var other = Sys.ActorOf(RecoverKvStore.Props([node.Contact], new() { Deadline = ServingNode.Limit }));
+        await Task.WhenAll(Enumerable.Range(0, 10_001).Select(_ => AskAsync<SessionOpened>(other, new OpenSession())));
+
+        await Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => AskAsync<Written>(store, new Put("k", "later"))));
+        Assert.Equal(2001, (await AskAsync<RangePage>(store, new GetRange(KeyRange.Only("k")))).Items[0].Version);
+    }
+}
+
+/// <summary>What both actors in an application do.</summary>
+public abstract class OwnStoreSpec : StoreActorSpec
+{
+    [Fact]
+    public async Task A_lease_is_kept_alive_until_its_owner_stops_and_a_loss_is_reported()
+    {
+        var grant = new LeaseGrant(TimeSpan.FromSeconds(3)) { KeepAlive = true };
+        await RefusedAsync(Store, grant, FailureReason.Invalid, "needs an actor as its owner");
+        var (leaving, staying) = (CreateTestProbe(), CreateTestProbe());
+        Store.Tell(grant, staying);
+        var kept = (await staying.ExpectMsgAsync<LeaseGranted>()).Lease;
+        Store.Tell(grant, leaving);
+        var left = (await leaving.ExpectMsgAsync<LeaseGranted>()).Lease;
+
+        Sys.Stop(leaving);
+        await AwaitAssertAsync(() => RefusedAsync(Store, new LeaseTimeToLive(left), FailureReason.LeaseUnknown));
+        await AskAsync<LeaseRevoked>(OtherStore, new LeaseRevoke(kept));
+
+        Assert.Equal(kept, (await staying.ExpectMsgAsync<LeaseLost>()).Lease);
+    }
+}
+
 /// <summary>The same messages, sent to the local actor.</summary>
-public sealed class LocalStoreSpec(SharedNode shared) : StoreActorSpec, IClassFixture<SharedNode>
+public sealed class LocalStoreSpec(SharedNode shared) : OwnStoreSpec, IClassFixture<SharedNode>
 {
     protected override ICanTell Store => field ??= Sys.ActorOf(RecoverKvStore.Props([shared.Node.Contact]));
 
@@ -58,6 +106,10 @@ public sealed class LocalStoreSpec(SharedNode shared) : StoreActorSpec, IClassFi
         await AskAsync<Written>(store, new Put("borrowed", "v"));
         await store.GracefulStop(ServingNode.Limit);
         Assert.Equal("v", (await client.GetAsync("borrowed")).Text);
+
+        store = Sys.ActorOf(RecoverKvStore.Props(client));
+        await client.DisposeAsync();
+        await RefusedAsync(store, new Get("borrowed"), FailureReason.ClientClosed);
     }
 }
 
@@ -83,6 +135,26 @@ public abstract class StoreActorSpec : ActorApiKit
         var deleted = await AskAsync<Written>(Store, new Delete("k") { ReturnPrevious = true });
         Assert.Equal(new StoredValue([0, 255], second.Uid), deleted.Previous);
         Assert.Null((await AskAsync<ValueRead>(Store, new Get("k"))).Value);
+    }
+
+    [Fact]
+    public async Task Every_value_has_its_revision_and_a_compare_and_set_takes_one()
+    {
+        var first = await AskAsync<Written>(Store, CompareAndSet.AtRevision("revised", "one", 0));
+        await AskAsync<Written>(Store, new Put("unrelated", "v"));
+        var read = (await AskAsync<ValueRead>(Store, new Get("revised"))).Value!;
+        var stale = await AskAsync<ConditionFailed>(Store, CompareAndSet.AtRevision("revised", "two", 0));
+        var byUid = await AskAsync<ConditionFailed>(Store, new CompareAndSet("revised", "two", 0));
+        var second = await AskAsync<Written>(Store, CompareAndSet.AtRevision("revised", "two"u8, read.Revision));
+        Assert.All(
+            [read, stale.Current, byUid.Current, second.Previous],
+            value => Assert.Equal(("one", first.Uid, first.Revision), (value!.Text, value.Uid, value.Revision)));
+
+        var third = await AskAsync<Written>(Store, new Put("revised", "three") { ReturnPrevious = true });
+        var deleted = await AskAsync<Written>(Store, new Delete("revised") { ReturnPrevious = true });
+        Assert.Equal((second.Revision, third.Revision), (third.Previous!.Revision, deleted.Previous!.Revision));
+        var absent = await AskAsync<ConditionFailed>(Store, CompareAndSet.AtRevision("revised", "v", third.Revision));
+        Assert.Equal((null, false), (absent.Current, absent.CurrentOmitted));
     }
 
     [Fact]

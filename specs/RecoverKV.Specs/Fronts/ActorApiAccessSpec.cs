@@ -31,9 +31,9 @@ public sealed class ActorApiAccessSpec(NodeWithUsers node) : ActorApiKit
     [Fact]
     public void Every_request_type_has_a_rule() => Assert.Equal(
         typeof(StoreRequest).Assembly.GetTypes()
-            // That one is answered with Invalid, and never reaches the cluster.
+            // The first is answered with Invalid, and the second with what a node's status tells everybody.
             .Where(type => type.IsSubclassOf(typeof(StoreRequest)) && !type.IsAbstract)
-            .Except([typeof(UnreadableRequest)]).Select(type => type.Name).Order(),
+            .Except([typeof(UnreadableRequest), typeof(NodeProbe)]).Select(type => type.Name).Order(),
         Rules.Select(rule => rule.Request.GetType().Name).Order());
 
     [Fact]

@@ -72,6 +72,13 @@ public sealed class NodeWithUsers : IAsyncLifetime
         return own;
     }
 
+    /// <summary>The files of a client whose certificate has this common name.</summary>
+    internal TlsOptions TlsOf(string commonName)
+    {
+        if (!File.Exists(_certificates.Certificate(commonName))) _certificates.MakeClient(commonName, days: 1);
+        return _certificates.ClientOptions(commonName);
+    }
+
     /// <summary>An HTTPS handler that trusts the node, and shows a new certificate with this common name.</summary>
     internal SocketsHttpHandler HandlerOf(string commonName)
     {

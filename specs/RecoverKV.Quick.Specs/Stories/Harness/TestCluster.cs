@@ -51,7 +51,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public TestNode this[string? name] => Nodes.First(n => n.Name == name);
 
     /// <summary>Nodes of these names that do not run yet, and have no folders.</summary>
-    public static TestCluster Of(string[] names, string settings) => new(names, settings, tls: false);
+    public static TestCluster Of(string[] names, string settings, bool tls = false) => new(names, settings, tls);
 
     /// <summary>Starts nodes n1, n2... and waits until all are ALIVE.</summary>
     public static async Task<TestCluster> StartAsync(int count, string settings = "", bool? tls = null)
