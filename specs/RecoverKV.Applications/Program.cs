@@ -6,6 +6,7 @@ await (args switch
     ["member", var contact, var port, var management, var required] =>
         ClusterMember.RunAsync(contact, Number(port), management, Number(required)),
     ["locks", var contact] => Locks.RunAsync(contact),
+    ["load", var addresses, .. var load] => ActorLoad.RunAsync(addresses, load),
     ["site", var contact, var port] => Site.RunAsync(contact, Number(port)),
     ["starved", var hocon, .. var tls] => Starved.RunAsync(hocon, tls),
     ["clusters", var count] => Clusters.RunAsync(Number(count)),

@@ -23,7 +23,7 @@ With the NAME lease, its nodes have read-mode = lease.
 var (
 	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
 		";\nthe part before a hyphen selects a group, and api all but the native rows;\n"+
-		"large, cost, restore, snapshot, members, kills and dense are only run by name")
+		"large, cost, restore, snapshot, members, kills, dense and actor are only run by name")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
 	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")

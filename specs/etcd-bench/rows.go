@@ -51,6 +51,7 @@ type figure struct {
 //	         twice the size
 //	members  the longest call while a node joins or is removed, or the leader hands over
 //	dense    the cold start of many key spaces with tenants, and the kill of one of their nodes
+//	actor    RecoverKV's cluster actor over Akka.Remote against etcd's client, and what a killed node costs it
 //	native   each store's own client; every key is written once, and then read back and compared
 var rows = []row{
 	{name: "start", run: firstPuts, minimal: true},
@@ -94,6 +95,8 @@ var rows = []row{
 	onlyAs("members-remove-leader", fault("", "The leader is removed", theLeader, removeMember)),
 	onlyAs("members-move-leader", fault("", "The leader hands over", theLeader, moveLeader)),
 	{name: "dense", run: denseSpaces, byName: true},
+	{name: "actor-calls", run: actorCalls, byName: true},
+	{name: "actor-kills", run: actorKills, byName: true},
 	native("256", "multi --callers 256 --count 400000", rates("256 callers"), putGet(256, 50000), ""),
 	native("tls", "multi --callers 256 --count 400000 --tls", rates("256 callers, TLS"), nil, ""),
 	native("1", "simple --count 5000", latencies, putGet(1, 3000), ""),
