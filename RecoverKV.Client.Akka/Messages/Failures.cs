@@ -48,7 +48,7 @@ public enum FailureReason
     /// <summary>No role of the store actor's user allows the request.</summary>
     PermissionDenied = 12,
 
-    /// <summary>The cluster was restored or replaced, which ends its watches. Read the keys again.</summary>
+    /// <summary>The cluster or the key space was restored, replaced or deleted, which ends its watches.</summary>
     ClusterReplaced = 13,
 
     /// <summary>The nodes and the application reject each other because of a certificate, a TLS setting or the spelling

@@ -45,7 +45,7 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _ = _starting.PipeTo(Self);
+        _ = _starting.PipeTo(Self, failure: e => new StartFailed(e));
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), NodeTable.Tick);
     }
 
@@ -64,7 +64,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
                 if (_admission.Admit(request, Sender) is { } pending) Start(pending);
                 break;
             case Remoting.Received(var received, var from):
-                Receive(received, from);
+                // After a restart, the previous system may still deliver.
+                if (Sender.Equals(_remoting?.Sender)) Receive(received, from);
                 break;
             case WatchAck:
                 _watches.GetValueOrDefault(Sender)?.WatchActor?.Tell(message, _remoting!.Sender);
@@ -80,7 +81,7 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
                 _remoting = started;
                 Probe();
                 break;
-            case Status.Failure failure:
+            case StartFailed failure:
                 throw new InvalidOperationException("Akka.Remote did not start.", failure.Cause);
             case Tick:
                 OnTick();
@@ -125,7 +126,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
     {
         if (call.IsDone) return;
         if (call is { NeedsNumber: true, Numbered: null }) _unnumbered.Enqueue(call);
-        else if (_nodes.Choose(call.Pending.NeedsWriter) is not { Store: { } store } node) _waiting.Enqueue(call);
+        else if (_nodes.Choose(call.Pending.NeedsWriter, call.Refusals) is not { Store: { } store } node)
+            _waiting.Enqueue(call);
         else
         {
             _sent.Add(++_lastId, call);
@@ -183,10 +185,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
     private void Probed(Node node, StoreReply reply, IActorRef from)
     {
         var cluster = _nodes.Cluster;
-        // A node of 0.7.0 refuses a probe, and so does one that lacks the key space.
         node.Store = reply is NodeState ? from : node.Store as ActorSelection ?? Select(node);
-        _nodes.Probed(
-            node, reply as NodeState ?? new(cluster, reply is StoreFailure { IsTransient: false }, false, []));
+        _nodes.Probed(node, reply);
         if (cluster != _nodes.Cluster && cluster != Guid.Empty)
         {
             foreach (var call in _watches.Values.OfType<Call>()) Close(call);
@@ -205,8 +205,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
         }
         else if (reply is StoreFailure { IsTransient: true } failure)
         {
-            call.Failure = failure;
-            Withdraw(call, mayBeApplied: failure is OutcomeUnknown);
+            Withdraw(call, failure);
+            if (failure.Reason == FailureReason.Busy) call.Refusals++;
             if (failure.Reason == FailureReason.Busy || node.Standing != Standing.Serves) return;
             // It may be stopping, so the others come first until its next probe.
             node.Standing = Standing.Replies;
@@ -216,7 +216,7 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
         {
             if (_writes.Session == session) _writes.Session = null;
             call.Numbered = null;
-            if (reply is NotApplied) Withdraw(call, mayBeApplied: false);
+            if (reply is NotApplied unknown) Withdraw(call, unknown);
             else Finish(call, reply);
         }
         else
@@ -229,17 +229,17 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
     private void Reroute()
     {
         _problem = _nodes.Problem;
-        var best = _nodes.Choose(isWrite: false)?.Standing ?? Standing.Away;
+        var best = _nodes.Rank();
         var moving = _sent.Where(
             sent => sent.Value.Copy is var (node, store, _) && (!store.Equals(node.Store) || node.Standing < best));
-        foreach (var (_, call) in moving.OrderBy(sent => sent.Key).ToList()) Withdraw(call, mayBeApplied: true);
+        foreach (var (_, call) in moving.OrderBy(sent => sent.Key).ToList()) Withdraw(call, refusal: null);
         if (_nodes.IsRejected) Expire(TimeSpan.Zero);
         for (var left = _waiting.Count; left > 0; left--) Send(_waiting.Dequeue());
     }
 
     /// <summary>Gives up the copy in flight. The call waits for the next one, but a started watch resumes by itself.
     /// </summary>
-    private void Withdraw(Call call, bool mayBeApplied)
+    private void Withdraw(Call call, StoreFailure? refusal)
     {
         if (call.WatchActor is not null)
         {
@@ -248,7 +248,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
         }
 
         _sent.Remove(call.Copy!.Value.Id);
-        (call.Copy, call.MayBeApplied) = (null, call.MayBeApplied || mayBeApplied);
+        call.MayBeApplied |= refusal is not NotApplied;
+        (call.Copy, call.Failure) = (null, refusal);
         _waiting.Enqueue(call);
     }
 
@@ -273,11 +274,14 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
     private void Expire(TimeSpan age)
     {
         var reason = _nodes.IsRejected ? FailureReason.ConnectionRejected : FailureReason.Unavailable;
+        var why = _nodes.Problem ?? "no node has replied in time.";
         foreach (var first in _sent.Values.Concat(_waiting).Concat(_unnumbered).Where(IsOverdue).ToList())
         {
-            var why = first.Failure?.Message ?? _nodes.Problem ?? "no node has replied in time.";
             for (var call = first; call is not null && IsOverdue(call); call = call.Next)
-                Finish(call, Failures.Unanswered(call.Pending.Request, call.IsUncertain, reason, why), expired: true);
+            {
+                var last = call is { Copy: null, Failure.IsTransient: true } ? call.Failure : null;
+                Finish(call, last ?? Failures.Unanswered(call.Pending.Request, call.IsUncertain, reason, why), true);
+            }
         }
 
         bool IsOverdue(Call call) => call is { IsDone: false, WatchActor: null } && call.Pending.Age >= age;
@@ -302,6 +306,8 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
             call.WatchActor?.Tell(WatchCancel.Instance, _remoting!.Sender);
         (call.IsDone, call.WatchActor) = (true, null);
     }
+
+    private sealed record StartFailed(Exception Cause) : INoSerializationVerificationNeeded;
 
     private sealed record Tick : INoSerializationVerificationNeeded;
 }

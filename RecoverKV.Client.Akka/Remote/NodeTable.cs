@@ -28,6 +28,8 @@ internal sealed class Node(ActorPath path, bool isGiven)
 
     internal bool Leads { get; set; }
 
+    internal bool LacksSpace { get; set; }
+
     /// <summary>The number of ticks since it last sent anything.</summary>
     internal int Silence { get; set; }
 
@@ -48,34 +50,41 @@ internal sealed class NodeTable(IEnumerable<ActorPath> given)
     private const int MinPatience = 4, MaxPatience = 32, ForgetAfter = 80, MaxNodes = 64, LargeBytes = 64 * 1024;
 
     private readonly List<Node> _nodes = [.. given.Select(path => new Node(path, isGiven: true))];
+    private readonly int _first = Random.Shared.Next(1000);
+    private List<Node> _best = [];
     private int _patience = MinPatience, _ticks, _slowAt;
 
     internal IReadOnlyList<Node> All => _nodes;
 
-    /// <summary>The cluster whose nodes are used; empty until one has replied.</summary>
+    /// <summary>The cluster whose nodes are used; empty until one has replied, or while the space is gone.</summary>
     internal Guid Cluster { get; private set; }
 
     /// <summary>Why no node serves; null if one does.</summary>
     internal string? Problem => _nodes.Exists(node => node.Standing == Standing.Serves) ? null
         : string.Join(' ', _nodes.Select(node => node.Failure?.Reason ?? $"{node.Path.Address.HostPort()} "
-            + (node.Standing == Standing.Replies ? "has no sequencer, or lacks the key space." : "does not reply.")));
+            + (node.Standing == Standing.Away ? "does not reply."
+                : node.LacksSpace ? "has no such key space." : "has no sequencer.")));
 
     /// <summary>Whether no retry can help, because every node rejects the application or is rejected.</summary>
     internal bool IsRejected => _nodes.TrueForAll(node => node.Failure is { IsRejection: true });
 
     internal Node? Find(Address address) => _nodes.Find(node => node.IsAt(address));
 
-    /// <summary>The node for a request; null if all are away. Writes go to the sequencer, which saves a hop.</summary>
-    internal Node? Choose(bool isWrite)
+    /// <summary>The node for a request; null if all are away. Writes go to the sequencer, which saves a hop. Each
+    /// application has its own node for the rest, and a request that finds nodes busy goes to the next ones.</summary>
+    internal Node? Choose(bool isWrite, int refusals)
     {
-        Node? best = null;
-        foreach (var node in _nodes)
-        {
-            if (node.Standing > (best?.Standing ?? Standing.Away)
-                || isWrite && node is { Standing: Standing.Serves, Leads: true })
-                best = node;
-        }
+        if (isWrite && refusals == 0 && _nodes.Find(static node => node is { Standing: Standing.Serves, Leads: true })
+            is { } sequencer)
+            return sequencer;
+        return _best.Count == 0 ? null : _best[(_first + refusals) % _best.Count];
+    }
 
+    /// <summary>Takes note of changed standings, and returns the best one.</summary>
+    internal Standing Rank()
+    {
+        var best = _nodes.Max(node => node.Standing);
+        _best = best == Standing.Away ? [] : _nodes.FindAll(node => node.Standing == best);
         return best;
     }
 
@@ -96,8 +105,13 @@ internal sealed class NodeTable(IEnumerable<ActorPath> given)
     }
 
     /// <summary>Notes the reply to a probe, and learns of the nodes that it names.</summary>
-    internal void Probed(Node node, NodeState state)
+    internal void Probed(Node node, StoreReply reply)
     {
+        // A node of 0.7.0 refuses a probe for good. One that is new may not have heard of the key space yet.
+        node.LacksSpace = reply is StoreFailure { IsTransient: true };
+        if (2 * _nodes.Count(other => other is { LacksSpace: true, Store: not null }) > _nodes.Count) Cluster = default;
+        var state = reply as NodeState ?? new(Cluster, !node.LacksSpace, false, []);
+
         // A learned address may lead to another cluster here, so only a given one can show a restore.
         var isAlone = state.Serves && !_nodes.Exists(other => other != node && other.Standing == Standing.Serves);
         if (state.Cluster != Cluster && state.Cluster != Guid.Empty && node.IsGiven

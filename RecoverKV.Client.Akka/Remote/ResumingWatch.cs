@@ -42,7 +42,7 @@ internal sealed class ResumingWatch(Watch request, IActorRef subscriber) : Untyp
                 Continue();
                 break;
             case StoreFailure failure:
-                _isInterrupted = _isStarted && failure.IsTransient;
+                _isInterrupted = _isStarted && failure.Reason == FailureReason.Unavailable;
                 if (!_isInterrupted) (_end, _isEnding) = (failure, true);
                 if (!_awaitsAck) Continue();
                 break;

@@ -51,14 +51,13 @@ internal sealed class TransportLink : AssociationHandle, ILinkListener
 
     void ILinkListener.Received(byte[] frame)
     {
-        if (!_isGreeted && ObjectionTo(frame) is { } objection)
+        if (!Interlocked.Exchange(ref _isGreeted, true) && ObjectionTo(frame) is { } objection)
         {
             _transport.Report(RemoteAddress, objection, isRejection: true);
             _link.Close();
             return;
         }
 
-        _isGreeted = true;
         _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
     }
 
@@ -72,12 +71,16 @@ internal sealed class TransportLink : AssociationHandle, ILinkListener
     void ILinkListener.Ended()
     {
         _transport.Forget(this);
+        if (!_isGreeted)
+            _transport.Report(RemoteAddress, "it closed the connection in the handshake; check the port", false);
         _listener!.Notify(new Disassociated(DisassociateInfo.Unknown));
     }
 
     private string? ObjectionTo(byte[] greeting)
     {
-        if (RemoteAddress.System != RecoverKvStore.NodeSystem) return null;
+        const string otherPort = "this is not the actor port of a node";
+        // A node that is stopping may answer with a bare command.
+        if (RemoteAddress.System != RecoverKvStore.NodeSystem || greeting is [0x12, 0x02, 0x08, _]) return null;
         try
         {
             var frame = new WireMessage(greeting);
@@ -86,15 +89,15 @@ internal sealed class TransportLink : AssociationHandle, ILinkListener
             // The address in the handshake of the command. Akka drops the messages for any other one.
             var own = new WireMessage(new WireMessage(new WireMessage(frame.Bytes(Instruction)).Bytes(2)).Bytes(1));
             var (host, port) = (own.String(2), own.Int(3));
-            return port == 0 || port == RemoteAddress.Port
-                && host.Equals(RemoteAddress.Host, StringComparison.OrdinalIgnoreCase)
+            if (port == 0) return otherPort;
+            return port == RemoteAddress.Port && host.Equals(RemoteAddress.Host, StringComparison.OrdinalIgnoreCase)
                 ? null
                 : $"the node's address is {LogSanitizer.Clean(host, 300)}:{port}; spell it so, or set "
                     + "recoverkv.actors.public-host and public-port";
         }
         catch (FormatException)
         {
-            return "this is not the actor port of a node";
+            return otherPort;
         }
     }
 

@@ -26,7 +26,10 @@ internal sealed class Call(Pending pending)
     /// <summary>Whether any copy may take effect.</summary>
     internal bool IsUncertain => MayBeApplied || Copy is not null;
 
-    /// <summary>Why the last copy has failed.</summary>
+    /// <summary>How often a node was busy.</summary>
+    internal int Refusals { get; set; }
+
+    /// <summary>The reply to the last copy that was withdrawn; null if it had none.</summary>
     internal StoreFailure? Failure { get; set; }
 
     /// <summary>The node's actor for a watch that has started.</summary>

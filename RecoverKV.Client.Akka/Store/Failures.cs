@@ -62,7 +62,7 @@ internal static class Failures
 
     /// <summary>Ends a watch or a kept lease. In the next cluster, its revisions or its id may mean others.</summary>
     internal static NotApplied Replaced { get; } =
-        new(FailureReason.ClusterReplaced, "The cluster was restored or replaced.");
+        new(FailureReason.ClusterReplaced, "The cluster or the key space was restored, replaced or deleted.");
 
     /// <summary>Returns the failure of a call, and logs it if only a bug can have caused it.</summary>
     internal static Exception Logged(Exception failure, ILoggingAdapter log)

@@ -39,6 +39,16 @@ public sealed class ConnectionErrorsSpec : ActorApiKit
             $"the node's address is localhost:{node.Endpoint.Port}");
     }
 
+    [Fact]
+    public async Task The_native_port_is_not_taken_for_a_silent_node()
+    {
+        await using var node = await ServingNode.StartAsync();
+        var store = Sys.ActorOf(RecoverKvStore.RemoteProps(
+            [$"akka.tcp://recoverkv@{node.Contact}/user/store"], null, TimeSpan.FromSeconds(1)));
+        await AwaitAssertAsync(
+            async () => Assert.Matches("the (actor )?port", (await AskAsync<NotApplied>(store, new Get("k"))).Message));
+    }
+
     [Theory]
     [InlineData("kv1:14071", "expected akka.tcp://recoverkv@HOST:PORT/user/store")]
     [InlineData("akka.ssl.tcp://recoverkv@kv1:14071/user/store", "without TLS")]

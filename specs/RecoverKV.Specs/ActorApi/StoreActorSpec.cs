@@ -56,6 +56,16 @@ public sealed class ClusterStoreSpec(SharedNode shared) : OwnStoreSpec, IClassFi
     protected override ICanTell OtherStore => Sys.ActorOf(RecoverKvStore.Props([shared.Node.Contact]));
 
     [Fact]
+    public async Task A_failed_task_that_is_piped_to_it_ends_no_watch()
+    {
+        Store.Tell(new Watch("piped"), TestActor);
+        await ExpectMsgAsync<WatchStarted>();
+        Store.Tell(new Status.Failure(new InvalidOperationException()), ActorRefs.NoSender);
+        await AskAsync<Written>(Store, new Put("piped", "v"));
+        await ExpectMsgAsync<WatchEvents>();
+    }
+
+    [Fact]
     public async Task A_write_whose_session_was_evicted_gets_a_new_one()
     {
         await using var node = await ServingNode.StartAsync();
