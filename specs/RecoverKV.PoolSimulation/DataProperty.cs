@@ -61,6 +61,8 @@ internal sealed class DataProperty(World world)
         if (group == meant) return true;
         // A bare name means another store if the pool has changed since the operator's list.
         var hasChanged = meant is null || group.CreatedAt > listedAt || world.Promises.Succeeds(group, meant)
+            // The list also has a replacement in progress. If that fails, the name stays with the store.
+            || world.Promises.Succeeds(meant, group)
             || world.DisturbedAt > listedAt - 5
             || _released.GetValueOrDefault(meant) is > 0 and var expiry && expiry < world.Now;
         return hasChanged && command.Store is null && group.Name == command.Space;

@@ -99,7 +99,8 @@ internal sealed class PromiseProperty(World world)
         if (world.Find(store.Id) is not { CouldServe: true } group) return false;
         var namesakes = list.Spaces!.Where(space => space.Name == (command.To ?? store.Name)).ToList();
         if (list.Spaces!.Any(space => space.State == SpaceState.Creating)) return false;
-        if (world.IsCramped && (command.Action != PoolAction.Undo || !world.Room.Fits(group))) return false;
+        var hasFigures = store.Figures is not null;
+        if (world.IsCramped && (command.Action != PoolAction.Undo || !world.Room.Fits(group, hasFigures))) return false;
         return command.Action switch
         {
             PoolAction.BeginReplace => namesakes[0].State is SpaceState.Ready or SpaceState.Degraded,

@@ -33,13 +33,15 @@ internal sealed class RoomProperty(World world)
         return result;
     }
 
-    /// <summary>Whether each machine has clearly enough for a copy of a store, and for its checkpoint.</summary>
-    public bool Fits(Group group) => Array.TrueForAll(world.Machines, machine =>
+    /// <summary>Whether each machine has clearly enough for a copy of a store, and for its checkpoint. Of a store
+    /// that was deleted as an orphan, the pool knows only the size of the files, with their journal.</summary>
+    public bool Fits(Group group, bool hasFigures) => Array.TrueForAll(world.Machines, machine =>
     {
+        var journal = hasFigures ? 0 : world.Machines.Max(holder => group.On(holder.Name)?.Journal ?? 0);
         var wanted = world.Groups.Values.Where(other => other == group
                 || world.Root.Records.GetValueOrDefault(other.Id)?.Hosts.Contains(machine.Name) == true
                 && other.On(machine.Name)?.Data is null)
-            .Sum(other => other.Data.Keys * Group.BytesPerKey + (1 << 20));
+            .Sum(other => other.Data.Keys * Group.BytesPerKey + (1 << 20)) + journal;
         return machine.Room is var room && room.Free - room.Needed > 2 * wanted && room.FreeMemory > wanted;
     });
 
