@@ -179,4 +179,9 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
         EventId = 27, EventName = "OtherClusterFound", Level = LogLevel.Warning,
         Message = "Client {Client} stays with its cluster. {Reason}")]
     private partial void LogOtherClusterFound(string client, string reason);
+
+    [LoggerMessage(
+        28, LogLevel.Error,
+        "Revision {Revision} of the configuration under {Prefix} is rejected. The last good one stays.")]
+    public static partial void ConfigurationRejected(ILogger logger, Exception exception, long revision, Key prefix);
 }

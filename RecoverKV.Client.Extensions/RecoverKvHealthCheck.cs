@@ -7,14 +7,17 @@ using RecoverKV.Client.Health;
 namespace RecoverKV.Client.Extensions;
 
 /// <summary>Passes if a linearizable read succeeds in time, and all parts work. The key need not
-/// exist.</summary>
+/// exist. A failed change of the live settings only degrades it, because that would make all instances unready at once.
+/// </summary>
 /// <param name="client">The client.</param>
 /// <param name="parts">The recipes, settings and integrations that it reports.</param>
+/// <param name="settings">The live settings among them.</param>
 /// <param name="timeout">The time limit.</param>
 /// <param name="isDenied">Whether an earlier check has found that the user may not read the key. The read is then not
 /// repeated, because each refusal is an event in the audit log.</param>
 internal sealed class RecoverKvHealthCheck(
-    IRecoverKvClient client, PartRegistry[] parts, TimeSpan timeout, StrongBox<bool> isDenied) : IHealthCheck
+    IRecoverKvClient client, PartRegistry[] parts, IEnumerable<RecoverKvConfigurationProvider> settings,
+    TimeSpan timeout, StrongBox<bool> isDenied) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -39,9 +42,10 @@ internal sealed class RecoverKvHealthCheck(
         }
 
         var (problems, all) = await PartRegistry.CheckAsync(parts, limit.Token).ConfigureAwait(false);
-        return failure is null && problems is null
-            ? HealthCheckResult.Healthy(data: all)
-            : new HealthCheckResult(context.Registration.FailureStatus, $"{failure} {problems}".Trim(), data: all);
+        string?[] notes = [failure, problems, .. settings.Select(provider => provider.Rejection)];
+        var description = string.Join(' ', notes.OfType<string>());
+        var status = (failure ?? problems) is null ? HealthStatus.Degraded : context.Registration.FailureStatus;
+        return description == "" ? HealthCheckResult.Healthy(data: all) : new(status, description, data: all);
     }
 
     private async Task ReadAsync(CancellationToken cancellation)

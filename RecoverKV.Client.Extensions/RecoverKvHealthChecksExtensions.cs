@@ -33,19 +33,20 @@ public static class RecoverKvHealthChecksExtensions
         // The check applies the timeout itself, so that it can report the cause.
         return builder.Add(new HealthCheckRegistration(
             name ?? (clientName is null ? "recoverkv" : $"recoverkv-{clientName}"),
-            provider => new RecoverKvHealthCheck(
-                provider.GetClient(clientName), [.. PartsOf(provider, clientName)], limit, isDenied),
-            failureStatus, tags));
+            provider => CheckOf(provider, clientName, limit, isDenied), failureStatus, tags));
     }
 
-    // Parts with a client of their own belong to the check of the default client, if there is one.
-    private static IEnumerable<PartRegistry> PartsOf(IServiceProvider services, string? clientName)
+    private static RecoverKvHealthCheck CheckOf(
+        IServiceProvider services, string? clientName, TimeSpan limit, StrongBox<bool> isDenied)
     {
-        yield return PartRegistry.Of(services.GetClient(clientName));
+        var client = services.GetClient(clientName);
         var hasDefault = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IRecoverKvClient)) == true;
-        if (clientName is not null && hasDefault) yield break;
-        if (services.GetService<PartRegistry>() is { } hosted) yield return hosted;
-        foreach (var settings in RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()))
-            yield return PartRegistry.Of(settings);
+        // Parts with a client of their own belong to the check of the default client, if there is one.
+        if (clientName is not null && hasDefault) return new(client, [PartRegistry.Of(client)], [], limit, isDenied);
+        var settings = RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()).ToList();
+        return new(
+            client,
+            [PartRegistry.Of(client), .. services.GetServices<PartRegistry>(), .. settings.Select(PartRegistry.Of)],
+            settings, limit, isDenied);
     }
 }

@@ -104,6 +104,7 @@ public static class RecoverKvServiceCollectionExtensions
         var options = services.AddOptions<RecoverKvOptions>(name).Configure(read).ValidateOnStart();
         if (configure is not null) options.Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RecoverKvOptions>, OptionsValidator>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IPostConfigureOptions<>), typeof(OptionsCheck<>)));
         services.AddHostedService<HostLogger.Starter>().TryAddSingleton<PartRegistry>();
         if (name is null) services.TryAddSingleton<IRecoverKvClient>(Create);
         else services.TryAddKeyedSingleton<IRecoverKvClient>(name, (provider, _) => Create(provider));

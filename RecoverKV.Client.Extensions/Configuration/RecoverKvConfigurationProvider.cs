@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Extensions.Views;
 using RecoverKV.Client.Health;
@@ -9,7 +11,7 @@ namespace RecoverKV.Client.Extensions;
 
 /// <summary>
 /// Reads the keys under a prefix and then watches them from the next revision. If the watch cannot continue, it keeps
-/// the last settings and starts again with a read.
+/// the last settings and starts again with a read. It also keeps them if the application rejects a change.
 /// </summary>
 internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, IDisposable
 {
@@ -21,6 +23,10 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     // No UTF-8 text has this byte. `recoverkv apply` writes it as a null value, and before a slash within a name.
     private const byte Mark = 0xFF;
 
+    // The settings that a check sees on its thread, while all other threads still have the last good ones.
+    [ThreadStatic]
+    private static (RecoverKvConfigurationProvider Owner, IConfigurationProvider Settings)? t_trial;
+
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource<Exception?> _firstRead = new();
     private readonly Lock _gate = new();
@@ -30,6 +36,8 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     private readonly PartState _state;
     private readonly Key _prefix;
     private readonly TimeSpan? _optionalWait;
+    private readonly Action<IConfiguration>? _validate;
+    private volatile string? _rejection;
     private int _started, _isLogging;
     private volatile string? _failure = PartState.Starting;
 
@@ -45,12 +53,19 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             _ => source.Prefix + "/",
         };
         _optionalWait = source.Optional ? source.Connection.ConnectTimeout : null;
+        _validate = source.Validate;
         if (source.LoggerFactory is { } loggers) LogTo(loggers);
         _client = ClusterLog.Connect("configuration", source.Connection, _clientLog);
         _state = new PartState(
             PartRegistry.Of(this), $"configuration under {LogSanitizer.Clean(_prefix.ToString(), 200)}", Problem,
             status => ClusterLog.StateChanged(_logger, status));
     }
+
+    /// <summary>Each creates options of the named type, and throws if they are invalid.</summary>
+    internal ConcurrentQueue<(string Name, Action Create)> Checks { get; } = new();
+
+    /// <summary>What the health check says of the latest change, if that has failed. It has no value.</summary>
+    internal string? Rejection => _rejection;
 
     /// <summary>The providers of this type in a configuration.</summary>
     internal static IEnumerable<RecoverKvConfigurationProvider> In(IConfiguration? configuration) =>
@@ -91,6 +106,14 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
                 $"Cannot load the configuration under \"{_prefix}\" from RecoverKV. {failure.Message}", failure);
         }
     }
+
+    public override bool TryGet(string key, out string? value) =>
+        t_trial is var (owner, trial) && owner == this ? trial.TryGet(key, out value) : base.TryGet(key, out value);
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        t_trial is var (owner, trial) && owner == this
+            ? trial.GetChildKeys(earlierKeys, parentPath)
+            : base.GetChildKeys(earlierKeys, parentPath);
 
     public void Dispose()
     {
@@ -166,8 +189,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         var values = ValuesOf(snapshot);
         _failure = null;
         _progress.Report(snapshot.Revision);
-        Publish(values, snapshot.Revision);
-        _firstRead.TrySetResult(null);
+        _firstRead.TrySetResult(Publish(values, snapshot.Revision));
         var options = new WatchOptions { FromRevision = snapshot.Revision + 1, Progress = true };
         var changes = client.WatchAsync(range, options with { CurrentAt = _progress.Report }, end);
         await foreach (var change in changes.ConfigureAwait(false))
@@ -185,7 +207,40 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         }
     }
 
-    private void Publish(SortedDictionary<Key, string?> values, long revision)
+    private static Exception? FailureOf(Action check)
+    {
+        try
+        {
+            check();
+            return null;
+        }
+#pragma warning disable CA1031 // The application rejects settings with any exception.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return e;
+        }
+    }
+
+    private (string By, Exception Cause)? Check(Dictionary<string, string?> data)
+    {
+        var trial = new MemoryConfigurationProvider(new() { InitialData = data });
+        if (FailureOf(() => _validate?.Invoke(new ConfigurationRoot([trial]))) is { } refusal)
+            return ("its validation", refusal);
+        foreach (var (name, create) in Checks)
+        {
+            t_trial = (this, trial);
+            var failure = FailureOf(create);
+            t_trial = null;
+            // Options that are invalid already have nothing to keep, and must not hold up other changes.
+            if (failure is not null && FailureOf(create) is null) return (name, failure);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns why the application rejects the settings, or null.</summary>
+    private Exception? Publish(SortedDictionary<Key, string?> values, long revision)
     {
         // Settings ignore case and keys do not. Of two keys for one setting, the later in byte order wins.
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
@@ -194,22 +249,29 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             if (key.Length > _prefix.Length) data[SettingOf(key.Bytes.Span[_prefix.Length..])] = value;
         }
 
+        var rejected = Check(data);
+        var change = $"Revision {revision} of the configuration under {LogSanitizer.Clean($"{_prefix}", 200)}";
         lock (_gate)
         {
-            if (revision < _revision) return;
+            if (revision < _revision) return null;
             _revision = revision;
-            if (data.Count == Data.Count && data.All(Data.Contains)) return;
-            Data = data;
+            _rejection = rejected is var (by, _) ? $"{change} is rejected by {by}; the last good one stays." : null;
+            if (rejected is null)
+            {
+                if (data.Count == Data.Count && data.All(Data.Contains)) return null;
+                Data = data;
+            }
         }
 
-        try
+        if (rejected is var (_, cause))
         {
-            OnReload();
+            ClusterLog.ConfigurationRejected(_logger, cause, revision, _prefix);
+            return cause;
         }
-        catch (AggregateException e)
-        {
-            // For example, options cannot be bound to a new value. The next change may correct it.
-            ClusterLog.ReloadCallbackFailed(_logger, e, _prefix);
-        }
+
+        if (FailureOf(OnReload) is not { } failure) return null;
+        _rejection = $"{change} has failed in a reload callback.";
+        ClusterLog.ReloadCallbackFailed(_logger, failure, _prefix);
+        return null;
     }
 }

@@ -28,6 +28,12 @@ public sealed class RecoverKvConfigurationSource : IConfigurationSource
     public bool Optional { get; set; }
 
     /// <summary>
+    /// Gets the settings under the prefix before they are used, and throws to reject them. The last good settings then
+    /// stay. In a host with a registered client, the application's options are validated as well.
+    /// </summary>
+    public Action<IConfiguration>? Validate { get; set; }
+
+    /// <summary>
     /// Where the provider logs. With null, it logs to the host from its start on, if that has a registered client.
     /// </summary>
     public ILoggerFactory? LoggerFactory { get; set; }

@@ -1,0 +1,34 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace RecoverKV.Client.Extensions;
+
+/// <summary>Lets the live settings try a change on the application's options before it is published. The container
+/// creates one for each type of options that is used, and only those that are bound to configuration take part.
+/// </summary>
+internal sealed class OptionsCheck<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>
+    : IPostConfigureOptions<T>
+    where T : class
+{
+    public OptionsCheck(IServiceProvider services, IEnumerable<IOptionsChangeTokenSource<T>> bindings)
+    {
+        foreach (var name in bindings.Select(binding => binding.Name ?? Options.DefaultName).Distinct())
+        {
+            foreach (var settings in RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()))
+            {
+                settings.Checks.Enqueue((typeof(T).Name, () =>
+                {
+                    using var scope = services.CreateScope();
+                    scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
+                }));
+            }
+        }
+    }
+
+    public void PostConfigure(string? name, T options)
+    {
+    }
+}
