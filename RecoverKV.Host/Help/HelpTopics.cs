@@ -167,18 +167,20 @@ internal static class HelpTopics
             "recoverkv revert config/app --to-revision 17 --from s3://backups/kv"),
         "diff" => new(
             """
-            Prints each key that `apply` would create, change or delete, with a diff of its value. Standard error has
-            the revision for `apply --if-revision`. Exits with code 0 if nothing differs, and with 1 if something does.
+            Prints each key that `apply` would create, change or delete. In a terminal, or with --show-values, it adds a
+            diff of the value. Standard error has the revision for `apply --if-revision`. Exits with code 0 if nothing
+            differs, and with 1 if something does.
 
-            SOURCE is nested JSON or YAML, a directory with a file for each key, or anything that `load` reads. See
-            docs/use/settings.md.
+            SOURCE is nested JSON or YAML, a .env file, a directory with a file for each key, or a dump. Its extension
+            or --format says which. Several sources are merged as in .NET. See docs/use/settings.md.
             """,
             "recoverkv diff appsettings.json --prefix config/app --prune",
-            "recoverkv diff data.tsv --prefix config/app --json"),
+            "recoverkv diff data.tsv --prefix config/app --json --show-values"),
         "apply" => new(
             """
             Checks the whole source, and then writes only the keys that differ, as `diff` shows them. Up to 1,024 keys
             are one revision if they fit in one request. If a larger change is interrupted, run the same command again.
+            Even without --prune, it deletes what the settings replace, such as the rest of a shortened array.
 
             It never overwrites a write that races with it, or a key with a lease or TTL. It then exits with code 1, as
             it does if --if-revision refuses.

@@ -1,3 +1,4 @@
+using System.Text;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
@@ -22,10 +23,21 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
     private readonly SortedRecords _records = new();
     private Key? _own = given is null ? (Key?)null : Terminated(given);
     private long _all, _below;
+    private SettingsParser? _nested;
+
+    // A .env file or a directory, in whose names __ separates the sections.
+    private bool _isFlat;
 
     public Key Prefix { get; } = Terminated(typed);
 
     public long Count => _own?.Length > 0 ? _below : _all;
+
+    /// <summary>Whether it has an application's settings, and not the exact keys of a table or a dump.</summary>
+    public bool IsSettings => _isFlat || _nested is not null;
+
+    /// <summary>The whole keys of its values and arrays; null unless it is JSON or YAML.</summary>
+    public IEnumerable<Key>? ValuesAndArrays =>
+        _nested?.ValuesAndArrays.Select(key => WholeKey(key)).OfType<Key>();
 
     public async Task ReadAsync(Func<Stream> open, InputOptions options, CancellationToken cancellation)
     {
@@ -35,7 +47,7 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
             if (name != "-" && Directory.Exists(name))
             {
                 foreach (var record in new DirectorySource(name, view.MaxValueBytes, warn).Read()) Add(record, 0);
-                _own ??= "";
+                (_own, _isFlat) = (_own ?? "", true);
                 return;
             }
 
@@ -44,7 +56,8 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
             var input = await RecordInput.OpenAsync(stream, options, maxBytes, Timeout.InfiniteTimeSpan, cancellation);
             foreach (var note in input.Notes) warn(note);
             if (options.Format is "json") warn("--format json keeps nested values as text; see --format settings");
-            if (input.Format is SettingsParser.Json or SettingsParser.Yaml) _own ??= "";
+            (_nested, _isFlat) = (input.Settings, input.Format is "env");
+            if (_nested is not null) _own ??= "";
             await ReadAsync(input, cancellation);
         }
         catch (Exception e) when (e is UsageException or IOException or UnauthorizedAccessException)
@@ -53,27 +66,27 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
         }
     }
 
-    /// <summary>The records with their whole keys, in ascending order. Of two for one key, the later one
-    /// counts.</summary>
+    /// <summary>The records with their whole keys, in ascending order of the keys as they are written. Of two for
+    /// one key, the later one counts.</summary>
     public IEnumerable<KeyValue> Records()
     {
         var (own, skipped, repeated) = (_own!.Value, 0L, 0L);
         KeyValue? previous = null;
+        Key previousWritten = default;
         foreach (var (written, value, line) in _records.Read())
         {
-            if (!written.Bytes.Span.StartsWith(own.Bytes.Span))
+            if (WholeKey(written) is not { } key)
             {
                 skipped++;
                 continue;
             }
 
-            var key = own == Prefix ? written : (byte[])[.. Prefix.Bytes.Span, .. written.Bytes.Span[own.Length..]];
             var problem = ReservedKeys.Holds(key) ? "the key is reserved" : Limits.Broken(key, view)?.Message;
             if (problem is not null) throw Refusal($"{(line > 0 ? $"line {line}" : KeyText.Of(written))}: {problem}");
-            if (previous?.Key != key && previous is not null) yield return previous;
+            if (previous is not null && previousWritten != written) yield return previous;
             else if (previous is not null && repeated++ == 0)
                 warn($"line {line} sets {KeyText.Of(written)} again; the last value of a key counts");
-            previous = new KeyValue(key, value, 0, 0, 0, 0, 0);
+            (previous, previousWritten) = (new KeyValue(key, value, 0, 0, 0, 0, 0), written);
         }
 
         if (previous is not null) yield return previous;
@@ -82,11 +95,22 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
 
     public void Dispose() => _records.Dispose();
 
-    private UsageException Refusal(string what) =>
+    public UsageException Refusal(string what) =>
         new($"{(name == "-" ? "standard input" : name)}: {what.TrimEnd('.')}; nothing was changed");
 
     // The configuration provider has the same rule.
     private static Key Terminated(string prefix) => prefix is "" or [.., '/' or ':'] ? prefix : $"{prefix}/";
+
+    // Null if the source prefix leaves the key out.
+    private Key? WholeKey(Key written)
+    {
+        var own = _own!.Value;
+        if (!written.Bytes.Span.StartsWith(own.Bytes.Span)) return null;
+        if (own == Prefix && !_isFlat) return written;
+        var rest = written.Bytes.Span[own.Length..];
+        if (_isFlat) rest = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(rest).Replace("__", "/"));
+        return new Key((byte[])[.. Prefix.Bytes.Span, .. rest]);
+    }
 
     // A dump has whole keys, and a file that a person writes usually has relative ones. The dump of "app" also has the
     // keys of "app2".

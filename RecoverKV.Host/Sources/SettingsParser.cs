@@ -14,6 +14,9 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
 
     private IEnumerator<InputRecord>? _records;
 
+    /// <summary>The keys of the values and arrays that it has read.</summary>
+    public List<byte[]> ValuesAndArrays { get; } = [];
+
     /// <inheritdoc/>
     public override bool CanSkipLines => false;
 
@@ -23,7 +26,7 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
         item = default;
         if (data.Length > MaxBytes) throw new UsageException($"nested settings are limited to {MaxBytes >> 20} MiB");
         if (!last) return -1;
-        _records ??= (isYaml ? YamlTree.Read(data) : ReadJson(data)).Flatten(isJson: !isYaml).GetEnumerator();
+        _records ??= (isYaml ? YamlTree.Read(data) : ReadJson(data)).Flatten(ValuesAndArrays).GetEnumerator();
         if (!_records.MoveNext()) return -1;
         // The reader adds the number of the first line.
         item = _records.Current with { Line = _records.Current.Line - 1 };
@@ -45,10 +48,11 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
                 else if (reader.TokenType is JsonTokenType.PropertyName) name = reader.GetString();
                 else if (open.TryPeek(out var parent))
                 {
-                    var node = new SettingsTree(line, TextOf(ref reader), []);
+                    var isObject = reader.TokenType is JsonTokenType.StartObject;
+                    var node = new SettingsTree(line, TextOf(ref reader), []) { IsObject = isObject };
                     parent.Children.Add((name ?? $"{parent.Children.Count}", node));
                     name = null;
-                    if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray) open.Push(node);
+                    if (isObject || reader.TokenType is JsonTokenType.StartArray) open.Push(node);
                 }
                 else if (reader.TokenType is JsonTokenType.StartObject) open.Push(root);
                 else throw SettingsTree.Error(line, "expected a JSON object");

@@ -8,7 +8,7 @@ using RecoverKV.Host.Loading;
 
 namespace RecoverKV.Host.Commands.Settings;
 
-/// <summary>One run of <c>apply SOURCE --prefix P [--prune] [--if-revision N] [--dry-run] [--json]</c></summary>
+/// <summary>One run of <c>apply SOURCE... --prefix P [--prune] [--if-revision N] [--dry-run] [--json]</c></summary>
 internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, RecoverKvClient client, SourcePlan plan)
 {
     private const int PreviewedWrites = 20;

@@ -31,7 +31,7 @@ internal sealed class ApplyGuard(RecoverKvClient client, SourcePlan plan, long r
         {
             if (IsOfSetting(change))
             {
-                if (!RevertCase.AreAlike(each.Old, each.Now) || each.Old is null && !plan.Prunes)
+                if (!RevertCase.AreAlike(each.Old, each.Now) || each.Old is null && !plan.Removes(each.Key))
                     throw Changed(each.Key);
                 if (_done++ == 0) _firstDone = each.Key.Detach();
                 _doneBytes += new RevertStep(each.Key, default, each.Old?.Value ?? default).Bytes;

@@ -9,31 +9,35 @@ using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Settings;
 
-/// <summary><c>diff SOURCE --prefix P [--prune] [--json]</c></summary>
+/// <summary><c>diff SOURCE... --prefix P [--prune] [--show-values] [--json]</c></summary>
 internal static class DiffCommand
 {
     public static Command Create(CommandContext context)
     {
         SourceArguments source = null!;
+        var showValues = Arguments.Flag("--show-values", "Print the values even if the output is not a terminal.");
         var command = context.NewCommand("diff", "Show how a prefix differs from a file or a directory", parsed =>
         {
             var read = source.Read(parsed);
+            var hasValues = parsed.GetValue(showValues) || context.Terminal.OutputIsTerminal;
             return async (client, cancellation) =>
             {
                 using var plan = await read(client, cancellation);
                 await foreach (var (each, step) in plan.CompareAsync(cancellation))
-                    if (step is { } needed) Print(context.Terminal, parsed, each, VerbOf(each, needed));
+                    if (step is { } needed) Print(context.Terminal, parsed, each, VerbOf(each, needed), hasValues);
                 JsonOutput.Print(context.Terminal, parsed, null, json => Write(json, plan));
                 var differences = plan.Created + plan.Changed + plan.Deleted + plan.Leased;
                 context.Terminal.Error.WriteLine($"{Failures.Prefix}at revision {plan.Revision}, " + (differences == 0
                     ? "nothing differs"
                     : $"`apply` would create {plan.Created}, change {plan.Changed} and delete {plan.Deleted}"));
+                if (differences > 0 && !hasValues)
+                    context.Terminal.Error.WriteLine($"{Failures.Prefix}--show-values prints the values");
                 ReportExtra(context.Terminal, plan);
                 return differences == 0 ? ExitCode.Done : ExitCode.Negative;
             };
         });
         source = new SourceArguments(context, command);
-        return command.With(JsonOutput.NewOption());
+        return command.With(showValues, JsonOutput.NewOption());
     }
 
     public static string VerbOf(RevertCase each, RevertStep step) => step.Action switch
@@ -64,17 +68,18 @@ internal static class DiffCommand
     public static string Show(Key key) =>
         HistoryText.Show(key, ByteForm.Text).Replace("\uFFFD/", @"\xff/", StringComparison.Ordinal);
 
-    private static void Print(Terminal terminal, ParseResult parsed, RevertCase each, string verb)
+    private static void Print(Terminal terminal, ParseResult parsed, RevertCase each, string verb, bool hasValues)
     {
         var note = verb == "leased" ? ", which `apply` leaves alone" : "";
         JsonOutput.Print(terminal, parsed, $"{verb} {Show(each.Key)}{note}", json =>
         {
             json.WriteString("change", verb);
             json.WriteBytes("key", each.Key.Bytes, ByteForm.Text);
+            if (!hasValues) return;
             if (each.Now is { } now) json.WriteBytes("previous", now.Value, ByteForm.Text);
             if (each.Old is { } wanted) json.WriteBytes("value", wanted.Value, ByteForm.Text);
         });
-        if (JsonOutput.IsRequested(parsed)) return;
+        if (!hasValues || JsonOutput.IsRequested(parsed)) return;
         ReadOnlySpan<byte> before = TextOf(each.Now), after = TextOf(each.Old);
         HistoryText.Print(terminal, TextDiff.Of(before, after)
             ?? [new(DiffKind.Skipped, $"binary, from {before.Length} to {after.Length} bytes")]);

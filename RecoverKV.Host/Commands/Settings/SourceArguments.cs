@@ -9,8 +9,12 @@ namespace RecoverKV.Host.Commands.Settings;
 /// <summary>The arguments that <c>diff</c> and <c>apply</c> share.</summary>
 internal sealed class SourceArguments
 {
-    private readonly Argument<string> _source =
-        Arguments.Text("SOURCE", "A file, a directory with a file for each key, or - for standard input.");
+    private readonly Argument<string[]> _sources = new("SOURCE")
+    {
+        Arity = ArgumentArity.OneOrMore,
+        Description = "A file, a directory with a file for each key, or - for standard input. A later source "
+            + "overrides an earlier one.",
+    };
 
     private readonly Option<string?> _prefix = Arguments.Text(
         "--prefix", "PREFIX", "Where the keys belong. A / is added unless it ends with / or :. Required.");
@@ -33,34 +37,46 @@ internal sealed class SourceArguments
     public SourceArguments(CommandContext context, Command command)
     {
         _context = context;
-        _source.Validators.Add(result =>
+        _sources.Validators.Add(result =>
         {
-            if (result.Tokens is [{ Value: not "-" and var name }] && !Path.Exists(name))
-                result.AddError($"cannot read {name}: no such file or directory");
+            var names = result.Tokens.Select(token => token.Value).ToList();
+            if (names.Find(name => name != "-" && !Path.Exists(name)) is { } missing)
+                result.AddError($"cannot read {missing}: no such file or directory");
+            else if (names.Count(name => name == "-") > 1) result.AddError("standard input can be only one source");
         });
-        command.Add(_source);
+        command.Add(Arguments.NeverEmpty(_sources));
         _format = new LoadOptions(command.With(_prefix, _prune, _force, _sourcePrefix), readsSettings: true);
     }
 
     /// <summary>Checks the arguments, and returns the call that reads the whole source.</summary>
     public Func<RecoverKvClient, CancellationToken, Task<SourcePlan>> Read(ParseResult parsed)
     {
-        var (name, isForced) = (parsed.GetRequiredValue(_source), parsed.GetValue(_force));
+        var (names, prunes) = (parsed.GetRequiredValue(_sources), parsed.GetValue(_prune));
         var prefix = parsed.GetValue(_prefix) ?? throw new UsageException("--prefix is required");
         // This is what a variable that is not set leaves.
         if (prefix.StartsWith("--", StringComparison.Ordinal))
             throw new UsageException($"--prefix: expected a prefix, got the option {prefix}");
-        var options = _format.Read(parsed, name) with { Prunes = parsed.GetValue(_prune) };
+        var options = Array.ConvertAll(names, name => _format.Read(parsed, name) with { Prunes = prunes });
         return async (client, cancellation) =>
         {
             var view = await client.ReadViewAsync(ReadConsistency.Stale, cancellation);
-            var source = new KeySource(name, prefix, parsed.GetValue(_sourcePrefix), view, Warn);
-            var plan = new SourcePlan(client, view, source, parsed.GetValue(_prune));
+            var sources = Array.ConvertAll(
+                names, name => new KeySource(name, prefix, parsed.GetValue(_sourcePrefix), view, Warn));
+            var plan = new SourcePlan(client, view, new SourceLayers(sources), prunes);
             try
             {
-                await source.ReadAsync(() => LoadCommand.Open(_context, name), options, cancellation);
-                return source.Count > 0 || isForced || !parsed.GetValue(_prune) ? plan : throw new UsageException(
-                    $"{name} has no keys, so --prune would delete the whole prefix; add --force if you mean that");
+                foreach (var (source, each) in sources.Zip(options))
+                {
+                    await source.ReadAsync(() => LoadCommand.Open(_context, each.FileName), each, cancellation);
+                    // A command that failed to generate a layer leaves an empty file.
+                    if (prunes && source.Count == 0 && !parsed.GetValue(_force))
+                        throw new UsageException(
+                            $"{each.FileName} has no keys, so --prune would delete "
+                            + (names.Length == 1 ? "the whole prefix" : "all that it had")
+                            + "; add --force if you mean that");
+                }
+
+                return plan;
             }
             catch
             {

@@ -8,7 +8,8 @@ namespace RecoverKV.Host.Commands.Settings;
 
 /// <summary>Compares a source with its prefix at one revision. The differences are the steps of a revert whose old
 /// values are the source's.</summary>
-internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, KeySource source, bool prunes) : IDisposable
+internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, SourceLayers source, bool prunes)
+    : IDisposable
 {
     public ClusterView View => view;
 
@@ -28,10 +29,13 @@ internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, KeySo
 
     public long Deleted { get; private set; }
 
-    /// <summary>The keys that the source sets differently, and that stay because of their leases.</summary>
+    /// <summary>The keys that the source changes or replaces, and that stay because of their leases.</summary>
     public long Leased { get; private set; }
 
     public bool Prunes => prunes;
+
+    /// <summary>Whether a key that the source lacks is to be deleted.</summary>
+    public bool Removes(Key key) => prunes || source.Replaces(key);
 
     public void Dispose() => source.Dispose();
 
@@ -56,14 +60,20 @@ internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, KeySo
     private RevertStep? StepOf(RevertCase each)
     {
         // Locks and registrations often share a prefix with the settings.
-        if (each.Now is { Lease: not 0 } leased && each.Old?.Value.Span.SequenceEqual(leased.Value.Span) != false)
+        if (each.Now is { Lease: not 0 } leased
+            && (each.Old?.Value.Span.SequenceEqual(leased.Value.Span) ?? !source.Replaces(each.Key)))
             return null;
         if (each.Plan() is not { } step) return null;
+        if (step.Action == RevertAction.Delete && !Removes(each.Key))
+        {
+            Extra++;
+            return null;
+        }
+
         if (step.Action == RevertAction.SkipLeased) Leased++;
-        else if (step.Action == RevertAction.Restore && each.Now is null) Created++;
-        else if (step.Action == RevertAction.Restore) Changed++;
-        else if (prunes) Deleted++;
-        else Extra++;
-        return step.Action == RevertAction.Delete && !prunes ? null : step;
+        else if (step.Action == RevertAction.Delete) Deleted++;
+        else if (each.Now is null) Created++;
+        else Changed++;
+        return step;
     }
 }

@@ -14,7 +14,7 @@ internal sealed record InputOptions(string FileName)
     /// <summary>Read the input as <c>dump</c> writes it, and detect nothing.</summary>
     public bool Literal { get; init; }
 
-    /// <summary>Whether nested JSON and YAML are read as settings.</summary>
+    /// <summary>Whether nested JSON and YAML are read as settings, and the content never chooses the format.</summary>
     public bool ReadsSettings { get; init; }
 
     /// <summary>Whether a row that is skipped by mistake would have its key deleted.</summary>

@@ -24,17 +24,24 @@ internal static class JsonDetector
             && rest.TrimStart(" \t\r\n"u8) is var next && (next.IsEmpty || "\"{}[]/"u8.Contains(next[0]));
     }
 
-    /// <summary>Whether it is one object that is not a record or an export. A flat one whose names have slashes, or
-    /// that is large, is a map of keys instead.</summary>
-    public static bool IsSettings(Sample sample)
+    /// <summary>What else a <c>.json</c> file may be, with its option; null if it can only be meant as settings.
+    /// </summary>
+    public static string? OtherThanSettings(Sample sample)
     {
         var first = new JsonOutline(sample.Span);
         // The outline ignores case, but the programs that write these do not.
-        var isExport = IsEtcdResponse(first) && (Has("\"kvs\""u8) || Has("\"cluster_id\""u8))
-            || Has("\"key"u8) && first.HasKey && (IsEtcdEntry(first) || first.HasValue && !first.SpansLines);
-        return IsMap(first) && !isExport && !IsConsulEntry(first)
-            && (first.Properties.Values.Any(type => type is JsonTokenType.StartObject or JsonTokenType.StartArray)
-                || sample.IsComplete && !first.Properties.Keys.Any(name => name.Contains('/')));
+        var hasKey = Has("\"key"u8) && first.HasKey;
+        if (IsEtcdResponse(first) && (Has("\"kvs\""u8) || Has("\"cluster_id\""u8)) || hasKey && IsEtcdEntry(first))
+            return "an export of etcd (--format etcd)";
+        if (IsConsulEntry(first)) return "an export of Consul (--format consul)";
+        if (hasKey && first.HasValue && !first.SpansLines && first.Root == JsonTokenType.StartObject)
+            return "a record on each line, as in a dump (--format ndjson)";
+        if (first.Root == JsonTokenType.StartArray || first.HasKey && first.HasValue && first.Properties.Count == 2)
+            return "records (--format json)";
+        return first.Properties.Keys.Any(name => name.Contains('/'))
+            && !first.Properties.Values.Any(type => type is JsonTokenType.StartObject or JsonTokenType.StartArray)
+                ? "keys and their values, since it is flat and its names have slashes (--format json)"
+                : null;
 
         bool Has(ReadOnlySpan<byte> text) => sample.Span.IndexOf(text) >= 0;
     }
@@ -157,7 +164,7 @@ internal static class JsonDetector
             "the etcd export has no values, as with --keys-only; use --format etcd to store empty values");
     }
 
-    private static InputLayout Lines(Sample sample, JsonDialect dialect) =>
+    public static InputLayout Lines(Sample sample, JsonDialect dialect) =>
         new("ndjson", sample, () => new JsonLinesParser(sample.LineEnd, dialect));
 
     private static InputLayout Plain(Sample sample, JsonOutline first, JsonDialect dialect) =>

@@ -5,14 +5,12 @@ using RecoverKV.Host.Sources;
 namespace RecoverKV.Host.Records.Detection;
 
 /// <summary>
-/// Chooses the format of an input from a sample. <c>--format</c> decides if it is given. Otherwise the format that the
-/// file name suggests is kept whenever the sample fits it, so that a clean file is never reinterpreted.
+/// Chooses the format of an input. <c>--format</c> decides if it is given. Otherwise the file name decides for
+/// <c>apply</c>. For <c>load</c>, the format that the name suggests is kept whenever the sample fits it, so that a
+/// clean file is never reinterpreted.
 /// </summary>
 internal static class LayoutDetector
 {
-    /// <summary>Formats that have <c>NAME=VALUE</c> lines, but other rules for quotes and escapes than .env.</summary>
-    private static readonly string[] NotEnv = [".properties", ".ini", ".toml", ".conf", ".cfg", ".yaml", ".yml"];
-
     /// <exception cref="UsageException">The input is foreign, ambiguous or damaged.</exception>
     public static InputLayout Detect(Sample sample, InputOptions options, Findings findings)
     {
@@ -34,11 +32,13 @@ internal static class LayoutDetector
         else if (sample.Span.IndexOf("\r\n"u8) >= 0 && !sample.Span.Contains((byte)'"') || sample.HasCarriageReturns)
             findings.Detected.Add("CRLF line endings");
 
-        if (options.ReadsSettings && SettingsFormat(sample, options) is { } format)
-            return new(format, sample, () => new SettingsParser(isYaml: format == SettingsParser.Yaml));
-        var layout = Choose(sample, options, findings);
+        var named = options.Format ?? (options.Delimiter is null ? NamedFormat.Of(options) : "csv");
+        var layout = options.ReadsSettings
+            ? OfSource(sample, named, options, findings)
+            : Choose(sample, named, options, findings);
+        if (layout.Format is SettingsParser.Json or SettingsParser.Yaml) return layout;
         var expected = options.Format ?? RecordFormat.Choose(null, options.FileName).Name;
-        if (layout.Format != expected) findings.Detected.Add($"format {layout.Format}");
+        if (layout.Format != expected && !options.ReadsSettings) findings.Detected.Add($"format {layout.Format}");
         if (options.Encoding is null) CheckEncoding(sample, layout, findings);
         // Only a note, because a dump of such keys must load as it is.
         if (options.Format is null && layout.Format is not ("etcd" or "consul")
@@ -49,19 +49,25 @@ internal static class LayoutDetector
         return layout;
     }
 
-    private static string? SettingsFormat(Sample sample, InputOptions options)
-    {
-        if (options.Format is { } given) return given is SettingsParser.Json or SettingsParser.Yaml ? given : null;
-        var name = Path.GetFileName(options.FileName).ToLowerInvariant();
-        if (Path.GetExtension(name) is ".yaml" or ".yml") return SettingsParser.Yaml;
-        var isJson = Path.GetExtension(name) is ".json" or ".jsonc";
-        return isJson && name.StartsWith("appsettings", StringComparison.Ordinal)
-            || (isJson || JsonDetector.StartsLikeJson(sample)) && JsonDetector.IsSettings(sample)
-                ? SettingsParser.Json
-                : null;
-    }
+    private static InputLayout OfSource(Sample sample, string? named, InputOptions options, Findings findings) =>
+        named switch
+        {
+            null => throw new UsageException(
+                "only a file's extension or --format says what a source is; add --format yaml, settings (nested "
+                + "JSON), env, tsv, csv or ndjson"),
+            SettingsParser.Json when options.Format is null
+                && !Path.GetFileName(options.FileName).StartsWith("appsettings", StringComparison.OrdinalIgnoreCase)
+                && JsonDetector.OtherThanSettings(sample) is { } other =>
+                throw new UsageException($"the JSON may be settings (--format settings), or {other}"),
+            SettingsParser.Json or SettingsParser.Yaml =>
+                new(named, sample, () => new SettingsParser(isYaml: named == SettingsParser.Yaml)),
+            "env" => Env(sample),
+            "tsv" or "csv" => TableDetector.Detect(sample, options, findings),
+            _ when options.Format is null => JsonDetector.Lines(sample, JsonDialect.Detected),
+            _ => JsonDetector.Detect(sample, named),
+        };
 
-    private static InputLayout Choose(Sample sample, InputOptions options, Findings findings)
+    private static InputLayout Choose(Sample sample, string? named, InputOptions options, Findings findings)
     {
         var suggested = RecordFormat.Choose(null, options.FileName);
         if (options.Format is "env") return Env(sample);
@@ -71,22 +77,19 @@ internal static class LayoutDetector
             return JsonDetector.Detect(sample, options.Format);
         if (JsonDetector.StartsLikeJson(sample) && sample.Parse(suggested).FirstOrDefault() is not { Record.Key: { } })
             return JsonDetector.Detect(sample, null);
-        return suggested is TsvFormat && IsEnv(sample, options.FileName)
+        return suggested is TsvFormat && IsEnv(sample, isNamed: named == "env")
             ? Env(sample)
             : TableDetector.Detect(sample, options, findings);
     }
 
     private static InputLayout Env(Sample sample) => new("env", sample, () => new EnvParser(sample.LineEnd));
 
-    private static bool IsEnv(Sample sample, string file)
+    private static bool IsEnv(Sample sample, bool isNamed)
     {
-        var name = Path.GetFileName(file).ToLowerInvariant();
-        var named = name.EndsWith(".env", StringComparison.Ordinal)
-            || name.StartsWith(".env", StringComparison.Ordinal);
         var lines = sample.Parse(new EnvParser(sample.LineEnd)).Take(TableSample.MaxRows);
         var fits = lines.Any() && lines.All(line => line.Error is null);
-        if (named) return fits || !TableSample.Tsv(sample).MostRowsFit;
-        if (!fits || NotEnv.Contains(Path.GetExtension(name))) return false;
+        if (isNamed) return fits || !TableSample.Tsv(sample).MostRowsFit;
+        if (!fits) return false;
         if (TableDetector.DeclaredDelimiter(sample) is not null || TableSample.Tsv(sample).MostRowsFit) return false;
         return TableSample.Csv(sample, (byte)',').AllRowsFit
             ? throw new UsageException("the lines fit both NAME=VALUE and CSV; use --format env or --format csv")

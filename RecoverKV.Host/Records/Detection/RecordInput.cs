@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.Records.Parsers;
+using RecoverKV.Host.Sources;
 
 namespace RecoverKV.Host.Records.Detection;
 
@@ -14,6 +15,9 @@ internal sealed record RecordInput(string Format, RecordReader Reader, IReadOnly
 {
     /// <summary>How long detection waits for the first MiB of a pipe before it tries with less.</summary>
     public static readonly TimeSpan PipeTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The parser of <see cref="Reader"/> if the input is nested settings.</summary>
+    public SettingsParser? Settings { get; private init; }
 
     /// <summary>Reads up to one MiB ahead, and detects how to read the input.</summary>
     /// <param name="stream">The input. The caller disposes it.</param>
@@ -57,8 +61,12 @@ internal sealed record RecordInput(string Format, RecordReader Reader, IReadOnly
             if (TryDetect(text, options, findings) is { } layout)
             {
                 text.Skip(layout.Records.Offset);
-                var reader = new RecordReader(text, layout.NewParser(), maxRecordBytes, layout.Records.FirstLine);
-                return new(layout.Format, reader, findings.Lines, () => file.Position);
+                var parser = layout.NewParser();
+                var reader = new RecordReader(text, parser, maxRecordBytes, layout.Records.FirstLine);
+                return new(layout.Format, reader, findings.Lines, () => file.Position)
+                {
+                    Settings = parser as SettingsParser,
+                };
             }
 
             await text.FillAsync(timeout, cancellation);

@@ -48,8 +48,14 @@ internal static class TableDetector
         if (delimiter is { } given) return TableSample.Csv(sample, given);
         if (RecordFormat.Choose(options.Format, options.FileName) is CsvFormat) return ChooseCsv(sample);
         var tsv = TableSample.Tsv(sample);
-        if (!tsv.MostRowsFit && ChooseCsv(sample) is { AllRowsFit: true } csv && csv.Fitting > tsv.Fitting) return csv;
-        return QuotedTsv(tsv) ?? tsv;
+        if (options.ReadsSettings || tsv.MostRowsFit || ChooseCsv(sample) is not { AllRowsFit: true } csv
+            || csv.Fitting <= tsv.Fitting)
+            return QuotedTsv(tsv) ?? tsv;
+        return csv.Rows.Where(csv.Fits).All(row => row.IsComment || row.Cell(0).Contains('=')
+            || row.Cell(0).Contains(": ", StringComparison.Ordinal))
+            ? throw new UsageException(
+                "the lines may be CSV, or settings such as NAME=A,B or NAME: A,B; use --format csv or --format env")
+            : csv;
     }
 
     /// <summary>The delimiter in a first line such as <c>sep=;</c>, which Excel reads.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using RecoverKV.Client.Extensions;
 using RecoverKV.Server.Testing;
@@ -20,6 +21,8 @@ public sealed class AppliedSettingsSpec
     private static readonly string[] Scalars =
         ["null", "true", "false", "0", "-1.10", "1E+3", "1234567890123456789012", "\"\"", "\"\\u00ff\"", "\"\\ufffd\""];
 
+    private static readonly string[] Nulls = ["null", "Null", "NULL", "~", ""];
+
     private static readonly string[] Gaps = ["", "", " ", "\r\n", "/* c */", "// c\n"];
 
     [Fact]
@@ -33,7 +36,7 @@ public sealed class AppliedSettingsSpec
         {
             var random = new Random(seed);
             var json = Container(random, depth: 0, isObject: true);
-            // Under another name, a flat object with slashes, or with a key and a value, is read as `load` reads it.
+            // Under another name, a flat object with slashes, or with a key and a value, is refused as ambiguous.
             var isPlain = !json.Replace("/*", "").Replace("*/", "").Replace("// ", "").Contains('/')
                 && !json.Contains("\"key\"");
             var file = folder.File(isPlain ? "settings.json" : "appsettings.json");
@@ -61,6 +64,48 @@ public sealed class AppliedSettingsSpec
     }
 
     [Fact]
+    public async Task Sequences_of_layers_in_JSON_and_YAML_replace_what_they_set_and_keep_the_rest()
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = await RecoverKvTestCluster.StartAsync();
+        using var running = Load(builder => builder.AddRecoverKv(cluster.ConnectionString, prefix: "app"));
+        var expected = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        var accepted = 0;
+        for (var seed = 0; seed < 300; seed++)
+        {
+            var random = new Random(seed);
+            var layers = Enumerable.Range(0, random.Next(1, 4)).Select(i => SaveLayer(folder, i, random)).ToList();
+            // The first spec covers the files that are refused.
+            if (layers.Exists(layer => Expected(layer.Json) is null)) continue;
+            var prunes = seed % 20 == 0;
+            string[] arguments =
+            [
+                .. layers.Select(layer => layer.Applied), "--prefix", "app", "-c", cluster.Endpoints,
+                .. prunes ? new[] { "--prune", "--force" } : [],
+            ];
+
+            var run = await CommandRun.OfAsync(["apply", .. arguments]);
+
+            if (Regex.IsMatch(run.Error, "is already set|is set twice|the key is empty")) continue;
+            Assert.True(run.Code == 0, $"seed {seed}: {run.Error}");
+            using var files = Load(builder => layers.Aggregate(builder, (all, layer) => all.AddJsonFile(layer.Json)));
+            var closed = layers.SelectMany(layer => ValuesAndArrays(layer.Root, null)).ToList();
+            var named = files.AsEnumerable().Select(each => each.Key).ToHashSet(expected.Comparer);
+            foreach (var name in expected.Keys.Where(name => prunes || named.Contains(name)
+                || closed.Exists(path => name.StartsWith($"{path}:", StringComparison.OrdinalIgnoreCase))).ToList())
+                expected.Remove(name);
+            foreach (var (provider, name) in files.Providers.SelectMany(each => named.Select(name => (each, name))))
+                if (provider.TryGet(name, out var value)) expected[name] = value;
+            using var model = Load(builder => builder.AddInMemoryCollection(expected));
+            await Poll.UntilAsync(() => Settings(running).SequenceEqual(Settings(model)));
+            Assert.Equal(0, (await CommandRun.OfAsync(["diff", .. arguments])).Code);
+            accepted++;
+        }
+
+        Assert.InRange(accepted, 120, 290);
+    }
+
+    [Fact]
     public async Task The_settings_of_the_sample_apply()
     {
         await using var cluster = await RecoverKvTestCluster.StartAsync();
@@ -70,6 +115,35 @@ public sealed class AppliedSettingsSpec
 
         Assert.Equal("True", (await cluster.Client.GetAsync("fleet/settings/FeatureManagement/Signature")).Text);
     }
+
+    // Saves random settings as JSON. What is applied is that file, or the same settings as YAML.
+    private static (string Json, string Applied, JsonElement Root) SaveLayer(
+        TemporaryFolder folder, int index, Random random)
+    {
+        var (json, yaml) = (folder.File($"appsettings.{index}.json"), folder.File($"{index}.yaml"));
+        var text = Container(random, depth: 0, isObject: true);
+        var root = JsonElement.Parse(
+            text, new JsonDocumentOptions { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip });
+        File.WriteAllText(json, text);
+        File.WriteAllText(yaml, Yaml(root, "\n", random));
+        return (json, random.Next(2) == 0 ? json : yaml, root);
+    }
+
+    private static string Yaml(JsonElement node, string indent, Random random) => node.ValueKind switch
+    {
+        JsonValueKind.Object => node.GetPropertyCount() == 0 ? "{}" : string.Concat(node.EnumerateObject().Select(
+            each => $"{indent}{JsonSerializer.Serialize(each.Name)}: {Yaml(each.Value, indent + "  ", random)}")),
+        JsonValueKind.Array => node.GetArrayLength() == 0 ? "[]" : string.Concat(node.EnumerateArray().Select(
+            each => $"{indent}- {Yaml(each, indent + "  ", random)}")),
+        JsonValueKind.Null => Nulls[random.Next(Nulls.Length)],
+        // Scalars stay as typed, and .NET reads JSON's true as "True".
+        JsonValueKind.True or JsonValueKind.False => node.ToString(),
+        _ => node.GetRawText(),
+    };
+
+    private static IEnumerable<string> ValuesAndArrays(JsonElement node, string? path) =>
+        node.ValueKind != JsonValueKind.Object ? [path!] : node.EnumerateObject().SelectMany(
+            each => ValuesAndArrays(each.Value, path is null ? each.Name : $"{path}:{each.Name}"));
 
     private static ConfigurationRoot Load(Func<IConfigurationBuilder, IConfigurationBuilder> add) =>
         (ConfigurationRoot)add(new ConfigurationBuilder()).Build();

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Sources;
@@ -28,7 +29,7 @@ public sealed class ApplySpec : IAsyncLifetime
         await ShellAsync("put app/lock me --ttl 1h");
         var file = Save("s.json", """{ "color": "green", "size": 10, "mail": { "to": ["a", "b"] } }""");
 
-        var diff = await RunAsync("diff", file, "--prune");
+        var diff = await RunAsync("diff", file, "--prune", "--show-values");
         var dry = await RunAsync("apply", file, "--prune", "--dry-run");
         var applied = await RunAsync("apply", file, "--prune");
         var again = await RunAsync("apply", file, "--prune", "--json");
@@ -49,26 +50,33 @@ public sealed class ApplySpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("s.yaml", "a: no\nb: 010\nc: 1.10\nd: ~\ne:\nf: 'x '", "a=no b=010 c=1.10 d=~ e= f=x ")]
+    [InlineData("s.yaml", "a: no\nb: 010\nc: 1.10\nd: '~'\ne: ''\nf: 'x '", "a=no b=010 c=1.10 d=~ e= f=x ")]
+    [InlineData("s.yaml", "a: ~\nb:\nc: null\nd: \"null\"\ne: !!str null", "a=\uFFFD b=\uFFFD c=\uFFFD d=null e=null")]
+    [InlineData("s.yaml", "a:\n  b: |\n    \n    x\n  c: |\n    \n    \n    y\n", "a/b=\nx\n a/c=\n\ny\n")]
+    [InlineData("s.yaml", "a: |\r\n    \r\n    x |\r\n      \r\n    y\r\n", "a=\nx |\n  \ny\n")]
+    [InlineData("prod.env", "Mail__Host=a,b\nx_y=c,d\n", "Mail/Host=a,b x_y=c,d")]
     [InlineData("s.yml", "b: &b {x: 1, y: 2}\nc:\n  y: 3\n  <<: *b", "b/x=1 b/y=2 c/x=1 c/y=3")]
     [InlineData("s.yml", "l: [p, {q: r}]", "l/0=p l/1/q=r")]
     [InlineData("s.yaml", "\uFEFF---\r\na: |\r\n  x\r\n---\r\n", "a=x\n")]
     [InlineData(".env", "# note\nA=1\nB=\"two\"\nA=3\n", "A=3 B=two")]
     [InlineData("s.csv", "key,value\r\npear,1\r\n", "pear=1")]
     [InlineData(".env", "app_name=1\n", "app_name=1")]
-    [InlineData("s.yaml", "db/host: x", "db/host=x")]
     [InlineData("s.json", "{\"Header\":{\"Title\":\"x\"}}", "Header/Title=x")]
     [InlineData("s.json", "{\"Key\":\"k\",\"Value\":\"v\",\"M\":{\"a\":1}}", "Key=k M/a=1 Value=v")]
     [InlineData("s.json", "{\"key\":\"k\",\"issuer\":\"me\"}", "issuer=me key=k")]
     [InlineData("s.tsv", "app\t0\napp/a\t1\napp2/b\t2\n", "a=1")]
-    [InlineData("s.json", "{ \"app/a\": true, \"app/b/c\": \"2\" }", "a=true b/c=2")]
+    [InlineData("s.json", "{ \"app/a\": true, \"app/b/c\": \"2\" }", "a=true b/c=2", "json")]
     [InlineData("s.json", "// flat\n{ \"On\": true, }", "On=True")]
-    [InlineData("s.json", "{\"key\":\"a\",\"value\":\"1\"}\n", "a=1")]
+    [InlineData("s.json", "{\"key\":\"a\",\"value\":\"1\"}\n", "a=1", "ndjson")]
+    [InlineData("s.ndjson", "{\"key\":\"a__b\",\"value\":\"1\"}\n", "a__b=1")]
+    [InlineData("s.json", "{\"key\":\"a\",\"value\":\"1\"}\n", "key=a value=1", "settings")]
+    [InlineData("s.properties", "a=1,2\n", "a=1,2", "env")]
     [InlineData("appsettings.json", "{\"Key\":\"a\",\"Value\":\"1\"}\n", "Key=a Value=1")]
-    [InlineData("s.json", "{\"header\":{},\"kvs\":[{\"key\":\"YXBwL2E=\",\"value\":\"MQ==\"}]}", "a=1")]
-    public async Task Sources_are_read_as_people_write_them(string name, string text, string expected)
+    [InlineData("s.json", "{\"header\":{},\"kvs\":[{\"key\":\"YXBwL2E=\",\"value\":\"MQ==\"}]}", "a=1", "etcd")]
+    public async Task Sources_are_read_as_people_write_them(
+        string name, string text, string expected, string? format = null)
     {
-        var run = await RunAsync("apply", Save(name, text));
+        var run = await RunAsync("apply", Save(name, text), format is null ? [] : ["--format", format]);
 
         Assert.True(run.Code == 0, run.Error);
         Assert.Equal(expected, (await KeysAsync()).Replace("app/", ""));
@@ -93,6 +101,21 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("s.yaml", "a: 1\nb: 2\nz:\n\tq: 1", "line 3")]
     [InlineData("s.yaml", "# nothing\n", "has no keys")]
     [InlineData("s.tsv", "", "has no keys")]
+    [InlineData("s.yaml", "a: 1\nA: 2", "line 2: \"A\" is already set in line 1")]
+    [InlineData("s.yaml", "a:\n  b: [x,\n  y]\nc: 1", "indented")]
+    [InlineData("s.yaml", "a: [\nx,\ny\n]\nc: 1", "indented")]
+    [InlineData("s.yaml", "a:\n  <<: ~", "<< takes only mappings")]
+    [InlineData(".env", "a__b=1\nA/B=2\n", "are the same setting")]
+    [InlineData("s.properties", "# Overrides\nmail.to=a,b\ncors.methods=GET,POST\n", "Java's .properties")]
+    [InlineData("s.toml", "a = 1\n", "TOML is not supported")]
+    [InlineData("settings", "a=1\n", "add --format")]
+    [InlineData("s.txt", "a,1\nb,2\n", "line 1")]
+    [InlineData("s.json", "{ \"app/a\": true }", "(--format json)")]
+    [InlineData("s.json", "[{\"key\":\"a\",\"value\":\"1\"}]", "(--format json)")]
+    [InlineData("s.json", "{\"key\":\"a\",\"value\":\"1\"}\n", "(--format ndjson)")]
+    [InlineData("s.json", "{\"header\":{},\"kvs\":[{\"key\":\"YQ==\"}]}", "(--format etcd)")]
+    [InlineData("s.json", "[{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"}]", "(--format consul)")]
+    [InlineData("s.ndjson", "{\"key\":\"YQ==\",\"mod_revision\":2,\"value\":\"MQ==\"}\n", "from etcd or Consul")]
     public async Task A_bad_source_changes_nothing_and_names_its_file_and_line(string name, string text, string error)
     {
         await ShellAsync("put app/old x");
@@ -102,6 +125,97 @@ public sealed class ApplySpec : IAsyncLifetime
         Assert.Equal((2, "app/old=x"), (run.Code, await KeysAsync()));
         Assert.Contains(name, run.Error);
         Assert.Contains(error, run.Error);
+    }
+
+    [Theory]
+    [InlineData("L/0 L/1 L/2 M", "s.json", """{ "L": [1, 1] }""", "L/2", "L/0 L/1 M")]
+    [InlineData("l/0/a l/0/b l/1/a", "s.yaml", "l: [{a: 1}]", "l/0/b l/1/a", "l/0/a")]
+    [InlineData("L/0 L2", "s.json", """{ "L": [] }""", "L/0", "L L2")]
+    [InlineData("Db:Url m/h m/p", "s.yaml", "M: {H: 1}\nDb: {Url: 1}", "Db:Url m/h", "Db/Url M/H m/p")]
+    [InlineData("m/h m/x/y m2/h", "s.yaml", "M: ~", "m/h m/x/y", "M m2/h")]
+    [InlineData("m m/p", "s.yaml", "m: {h: 1}", "m", "m/h m/p")]
+    [InlineData("m/p", "s.yaml", "m: {}", "", "m m/p")]
+    [InlineData("L/0 L/1", "s.yaml", "L: {0: 1}", "", "L/0 L/1")]
+    [InlineData("L/0 L/1 n/1 n/2 x", ".env", "L__0=1\nn__1=1\nX=1", "L/1 x", "L/0 X n/1 n/2")]
+    [InlineData("A a/b l/1", "s.tsv", "a\t1\nl/0\t1\n", "", "A a a/b l/0 l/1")]
+    public async Task What_the_settings_replace_is_shown_and_deleted_without_prune(
+        string before, string name, string text, string deleted, string after)
+    {
+        await ShellAsync([.. before.Split(' ').Select(key => $"put app/{key} 1")]);
+        var file = Save(name, text);
+
+        var diff = await RunAsync("diff", file);
+        var run = await RunAsync("apply", file);
+
+        Assert.Equal((1, 0, 0), (diff.Code, run.Code, (await RunAsync("diff", file)).Code));
+        Assert.Equal(deleted, string.Join(' ', Regex.Matches(diff.Output, "delete app/(.*)").Select(m => m.Groups[1])));
+        Assert.Equal(after, Regex.Replace(await KeysAsync(), @"app/|=\S*", ""));
+    }
+
+    [Fact]
+    public async Task A_leased_key_that_the_settings_replace_stays_and_is_a_conflict()
+    {
+        await ShellAsync("put app/host old --ttl 1h");
+
+        var run = await RunAsync("apply", Save("s.yaml", "Host: new"));
+
+        Assert.Equal((1, "app/Host=new app/host=old"), (run.Code, await KeysAsync()));
+        Assert.Contains("app/host: leased", run.Error);
+    }
+
+    [Fact]
+    public async Task Layers_are_one_revision_in_which_the_last_source_of_each_setting_wins()
+    {
+        await ShellAsync("put app/L/2 old");
+        var first = Save("appsettings.json", """{ "L": ["a", "b"], "Mail": { "Host": "x", "Port": 1, "To": "u" } }""");
+        Save("d/Mail__To", "v");
+        string[] others = [Save("s.yaml", "L: [c]\nMail: {host: y}"), Save(".env", "Mail__Port=2"), _folder.File("d")];
+
+        var run = await RunAsync("apply", first, [.. others, "--json"]);
+
+        Assert.Equal((0, 3, 3), (run.Code, Number(run, "firstRevision"), Number(run, "lastRevision")));
+        Assert.Equal("app/L/0=c app/L/1=b app/Mail/Port=2 app/Mail/To=v app/Mail/host=y", await KeysAsync());
+        Assert.Equal(0, (await RunAsync("diff", first, [.. others, "--prune"])).Code);
+        Assert.Equal(2, (await RunAsync("apply", first, Save("empty.yaml", ""), "--prune")).Code);
+        Assert.Equal(2, (await RunAsync("apply", first, _folder.File("missing.json"))).Code);
+    }
+
+    [Fact]
+    public async Task Layers_of_tables_keep_their_exact_keys()
+    {
+        await RunAsync("apply", Save("1.tsv", "A\t1\na\t1\n"), Save("2.csv", "a,2\n"));
+
+        Assert.Equal("app/A=1 app/a=2", await KeysAsync());
+    }
+
+    [Fact]
+    public async Task Standard_input_needs_a_format()
+    {
+        var refused = await CommandRun.OfAsync(_cluster, "apply - --prefix app", "a:\n  b: 1\n");
+        await CommandRun.OfAsync(_cluster, "apply - --prefix app --format yaml", "a:\n  b: 2\n");
+
+        Assert.Equal((2, "app/a/b=2"), (refused.Code, await KeysAsync()));
+        Assert.Contains("--format yaml", refused.Error);
+    }
+
+    [Theory]
+    [InlineData("diff", false, false)]
+    [InlineData("diff --json", false, false)]
+    [InlineData("apply --dry-run", false, false)]
+    [InlineData("apply --dry-run --json", false, false)]
+    [InlineData("apply", false, false)]
+    [InlineData("diff", true, true)]
+    [InlineData("diff --show-values", false, true)]
+    [InlineData("diff --show-values --json", false, true)]
+    public async Task Values_are_printed_only_in_a_terminal_or_on_request(string line, bool onTerminal, bool isShown)
+    {
+        await ShellAsync("put app/password hunter2", "put app/token hunter3");
+
+        var run = await CommandRun.OfAsync(
+            _cluster, $"{line} - --format yaml --prefix app --prune", "token: hunter4", onTerminal);
+
+        Assert.NotEqual(2, run.Code);
+        Assert.Equal(isShown ? 3 : 0, Regex.Count(run.Output + run.Error, "hunter"));
     }
 
     [Fact]
@@ -248,7 +362,7 @@ public sealed class ApplySpec : IAsyncLifetime
         var dump = _folder.File($"dump.{extension}");
         await CommandRun.OfAsync(["-c", _cluster.ContactPoints[0], "dump", dump, "--prefix", "app"]);
 
-        var run = await RunAsync("diff", dump, "--prune");
+        var run = await RunAsync("diff", dump, extension == "json" ? ["--prune", "-f", "ndjson"] : ["--prune"]);
 
         Assert.True(run is { Code: 0, Output: "" }, run.Output + run.Error);
     }

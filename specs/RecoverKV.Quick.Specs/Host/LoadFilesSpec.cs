@@ -194,7 +194,11 @@ public sealed class LoadFilesSpec
     [InlineData("x.xlsx", "PK\u0003\u0004a\tb\n", "zip")]
     [InlineData("x.db", "SQLite format 3\0a\tb\n", "SQLite")]
     [InlineData("-", "a\tb\n\0\u0001\n\0\u0002\n", "binary")]
-    [InlineData("x.yaml", "a:\n b: 1\n c: 2\nd:\n e: 3\n f: 4\ng:\t5\nh:\n i: 6\n j: 7\n", "not recognized")]
+    [InlineData("x.yaml", "a: 1,2\n", "recoverkv apply")]
+    [InlineData("x.properties", "# Overrides\na.b=1,2\nc=3,4\n", "Java's .properties")]
+    [InlineData("x.toml", "a = [1, 2]\n", "TOML")]
+    [InlineData("-", "a: 1,2\nb c=3,4\n", "may be CSV, or settings")]
+    [InlineData("-", "a:\n b: 1\n c: 2\nd:\n e: 3\n f: 4\ng:\t5\nh:\n i: 6\n j: 7\n", "not recognized")]
     [InlineData("-", "\u00FF\u00FEa\0\t\01", "--encoding")]
     public async Task An_ambiguous_or_foreign_file_stores_nothing(string name, string latin1, string named)
     {

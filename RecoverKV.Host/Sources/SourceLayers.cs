@@ -1,0 +1,51 @@
+using System.Text;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Host.Sources;
+
+/// <summary>Merges sources as .NET merges its configuration providers: each setting comes from the last source that
+/// has it. Tables and dumps alone are not settings, so their keys are compared as bytes and replace no others.</summary>
+internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposable
+{
+    private readonly SortedRecords _merged = new();
+    private readonly SettingNames _settings = new();
+
+    public Key Prefix => layers[0].Prefix;
+
+    /// <summary>The records with their whole keys, in ascending order. Call it once.</summary>
+    public IEnumerable<KeyValue> Records()
+    {
+        // A dump can have more keys than fit in memory.
+        if (layers is [{ IsSettings: false } only]) return only.Records();
+        var areSettings = layers.Any(layer => layer.IsSettings);
+        var taken = new HashSet<string>(areSettings ? SettingNames.Comparer : StringComparer.Ordinal);
+        foreach (var layer in layers.Reverse())
+        {
+            var own = new Dictionary<string, Key>(taken.Comparer);
+            foreach (var record in layer.Records())
+            {
+                var name = areSettings ? NameOf(record.Key) : Encoding.Latin1.GetString(record.Key.Bytes.Span);
+                if (!own.TryAdd(name, record.Key.Detach()))
+                    throw layer.Refusal($"{KeyText.Of(own[name])} and {KeyText.Of(record.Key)} are the same setting");
+                if (taken.Add(name)) _merged.Add(record.Key, record.Value, 0);
+            }
+
+            if (areSettings) _settings.Add(own.Keys, layer.ValuesAndArrays?.Select(NameOf));
+        }
+
+        return _merged.Read().Select(record => new KeyValue(record.Key, record.Value, 0, 0, 0, 0, 0));
+    }
+
+    /// <summary>Whether a key that <see cref="Records"/> lacks would mix with the settings that it has.</summary>
+    public bool Replaces(Key key) => _settings.Replaces(key.Bytes.Span[Prefix.Length..]);
+
+    public void Dispose()
+    {
+        _merged.Dispose();
+        foreach (var layer in layers) layer.Dispose();
+    }
+
+    private string NameOf(Key key) => SettingNames.Of(key.Bytes.Span[Prefix.Length..]);
+}
