@@ -135,7 +135,7 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("m/h m/x/y m2/h", "s.yaml", "M: ~", "m/h m/x/y", "M m2/h")]
     [InlineData("m m/p", "s.yaml", "m: {h: 1}", "m", "m/h m/p")]
     [InlineData("m/p", "s.yaml", "m: {}", "", "m m/p")]
-    [InlineData("L/0 L/1", "s.yaml", "L: {0: 1}", "", "L/0 L/1")]
+    [InlineData("L/0 L/1", "s.yaml", "L: {0: 2}", "", "L/0 L/1")]
     [InlineData("L/0 L/1 n/1 n/2 x", ".env", "L__0=1\nn__1=1\nX=1", "L/1 x", "L/0 X n/1 n/2")]
     [InlineData("A a/b l/1", "s.tsv", "a\t1\nl/0\t1\n", "", "A a a/b l/0 l/1")]
     public async Task What_the_settings_replace_is_shown_and_deleted_without_prune(
