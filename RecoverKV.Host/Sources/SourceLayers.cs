@@ -6,7 +6,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Host.Sources;
 
 /// <summary>Merges sources as .NET merges its configuration providers: each setting comes from the last source that
-/// has it. Tables and dumps alone are not settings, so their keys are compared as bytes and replace no others.</summary>
+/// has it. Tables and dumps alone are not settings, so their keys are exact and replace no others.</summary>
 internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposable
 {
     private readonly SortedRecords _merged = new();
