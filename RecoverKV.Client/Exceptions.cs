@@ -69,6 +69,9 @@ public sealed class CompactedException : NotDoneException
 
     /// <summary>The oldest revision that can still be read and watched, or 0 if it is unknown.</summary>
     public long FirstRevision { get; }
+
+    /// <summary>Whether a scan, and not its caller, had chosen the revision.</summary>
+    internal bool IsDuringScan { get; init; }
 }
 
 /// <summary>The request was not applied because the requested revision does not exist yet.</summary>

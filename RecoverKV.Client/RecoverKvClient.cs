@@ -319,9 +319,9 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     /// <exception cref="ArgumentException"><see cref="ScanOptions.Node"/> is set for a scan that is not
     /// stale.</exception>
     /// <remarks>
-    /// The scan reads page by page, and each page shows one point in the order of writes. A key that exists during the
-    /// whole scan is returned exactly once. A key that is written or deleted during the scan may be seen in either
-    /// state.
+    /// The scan reads page by page, and all pages show one revision. If that revision is compacted before the last page
+    /// is read, the enumeration throws <see cref="CompactedException"/>. See
+    /// <see cref="ScanOptions.AllowMixedRevisions"/>.
     /// </remarks>
     public IAsyncEnumerable<ScanItem> ScanAsync(
         ScanOptions? options = null, CancellationToken cancellationToken = default)
@@ -354,9 +354,9 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     /// <exception cref="ArgumentOutOfRangeException">The consistency level is
     /// <see cref="ReadConsistency.Available"/>.</exception>
     /// <remarks>
-    /// The scan reads page by page, and each page shows one point in the order of writes. A key that exists during the
-    /// whole scan is returned exactly once. A key that is written or deleted during the scan may be seen in either
-    /// state.
+    /// The scan reads page by page, and all pages show one revision. If that revision is compacted before the last page
+    /// is read, the enumeration throws <see cref="CompactedException"/>. See
+    /// <see cref="ScanOptions.AllowMixedRevisions"/>.
     /// </remarks>
     // Without the lower priority, ScanAsync(default) and ScanAsync(new() { ... }) would be ambiguous.
     [OverloadResolutionPriority(-1)]

@@ -20,10 +20,16 @@ public sealed record ScanOptions
     public Key? After { get; init; }
 
     /// <summary>
-    /// The revision at which all pages are read. It must not have been compacted. With 0, the default, each page shows
-    /// the keys as they are when it is read.
+    /// The revision at which all pages are read. It must not have been compacted. With 0, the default, it is the
+    /// current revision when the first page is read.
     /// </summary>
     public long Revision { get; init; }
+
+    /// <summary>
+    /// Whether each page shows the keys as they are when it is read. No compaction can fail such a scan, but it may
+    /// show a part of a transaction. It has no effect if <see cref="Revision"/> is set.
+    /// </summary>
+    public bool AllowMixedRevisions { get; init; }
 
     /// <summary>The consistency level of each page. <see cref="ReadConsistency.Available"/> is not allowed.</summary>
     public ReadConsistency Consistency { get; init; }

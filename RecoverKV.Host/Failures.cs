@@ -44,6 +44,9 @@ internal static class Failures
         StoreFullException => $"store full: {failure.Message}",
         AccessDeniedException denied => WithoutNotDone(denied.Message).TrimEnd('.') + Advice(denied),
         UserManagementException => WithoutNotDone(failure.Message).TrimEnd('.'),
+        CompactedException { IsDuringScan: true } =>
+            "the read is incomplete, because its revision was compacted meanwhile; repeat it, raise history.keep-bytes "
+            + "or history.keep-time, use `dump --at-one-point`, or give dump, scan or get --mixed-revisions",
         NotDoneException => $"not applied: {WithoutNotDone(failure.Message)}",
         OutcomeUnknownException => $"outcome unknown: {failure.Message}",
         UsageException or CommandFailedException or ArchiveChoiceException or BadCatalogueException => failure.Message,

@@ -30,7 +30,9 @@ internal sealed class Scan(Func<Pages> newPages, ScanOptions options, EventLoop 
                 left -= page.Items.Count;
                 var isLast = page.Next.IsEmpty || left <= 0;
                 request = request with { Cursor = page.Next, MaxItems = (int)Math.Min(left, Pages.Items) };
-                if (!isLast) next = pages.NextAsync(request, end.Token);
+                if (options is { Revision: 0, AllowMixedRevisions: false })
+                    request = request with { Query = request.Query ?? new() { Revision = page.Revision } };
+                if (!isLast) next = ContinueAsync(pages, request, end.Token);
                 yield return page.Items.Select(
                     static item => item with { Key = item.Key.Detach(), Version = Detach.Of(item.Version)! });
                 if (isLast) yield break;
@@ -42,6 +44,23 @@ internal sealed class Scan(Func<Pages> newPages, ScanOptions options, EventLoop 
             // The page that nobody wants any more.
             end.Cancel();
             await ((Task)loop.ResumeAfterAsync(next)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<ScanReply> ContinueAsync(Pages pages, ScanRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await pages.NextAsync(request, cancellation).ConfigureAwait(false);
+        }
+        catch (CompactedException e) when (options.Revision == 0)
+        {
+            throw new CompactedException(
+                "The scan failed: the revision of its first page has been compacted. Repeat the scan, keep more "
+                + "history on the nodes, or set ScanOptions.AllowMixedRevisions.", e.FirstRevision)
+            {
+                IsDuringScan = true,
+            };
         }
     }
 }

@@ -8,7 +8,11 @@ internal static class RevertReads
 {
     public static IAsyncEnumerable<KeyValue> RecordsAsync(
         this RecoverKvClient client, KeyRange range, long revision, CancellationToken cancellation) =>
-        client.ScanAsync(new ScanOptions { Range = range, Revision = revision }, cancellation).Select(
+        client.RecordsAsync(new ScanOptions { Range = range, Revision = revision }, cancellation);
+
+    public static IAsyncEnumerable<KeyValue> RecordsAsync(
+        this RecoverKvClient client, ScanOptions options, CancellationToken cancellation) =>
+        client.ScanAsync(options, cancellation).Select(
             static item => new KeyValue(
                 item.Key, item.Value, item.Numbers.CreateRevision, item.Numbers.ModRevision, item.Numbers.Version,
                 item.Numbers.Lease, item.Version.Uid));

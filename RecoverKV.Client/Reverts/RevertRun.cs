@@ -135,9 +135,10 @@ internal sealed class RevertRun(
             Drop(RevertCase.Of(step, change!.After, hasChanged: true));
         if (isRetry && dropped.Count == 0)
         {
-            // A condition has failed because of a write that has been compacted.
+            // A condition has failed because of a write that has been compacted. Each key is judged on its own.
+            var scan = new ScanOptions { Range = range, AllowMixedRevisions = true };
             var present = batch.ToAsyncEnumerable()
-                .PairAsync(step => step.Key, client.RecordsAsync(range, 0, cancellation), now => now.Key);
+                .PairAsync(step => step.Key, client.RecordsAsync(scan, cancellation), now => now.Key);
             await foreach (var (step, now) in present.ConfigureAwait(false))
                 if (RevertCase.Of(step, now, hasChanged: false) is { HasChanged: true } changed) Drop(changed);
         }

@@ -109,11 +109,10 @@ internal static class HelpTopics
             "recoverkv certs tls --client billing --days 90"),
         "put" => new(
             """
-            Prints the uid of the write (its position in the cluster's log) and, on a line that starts with "old", the
-            previous value if there was one. Standard error shows the `revert` that takes the put back.
+            Prints the uid of the write (its position in the cluster's log). With --previous, a line that starts with
+            "old" has the previous value if there was one. Standard error shows the `revert` that takes the put back.
 
-            A put without --ttl, --lease or --keep-lease makes the key permanent. A user who may write the key but not
-            read it sees no previous value.
+            A put without --ttl, --lease or --keep-lease makes the key permanent.
             """,
             "recoverkv put greeting hello",
             "recoverkv put service/web1 10.0.0.7:80 --ttl 30s",
@@ -131,8 +130,8 @@ internal static class HelpTopics
             "recoverkv get greeting --revision 18"),
         "delete" => new(
             """
-            Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
-            code 1 if there was nothing to delete. An empty prefix is refused.
+            Prints the uid of the write; with --prefix, the number of deleted keys. Exits with code 1 if there was
+            nothing to delete. An empty prefix is refused: use --all-keys in its place.
 
             Standard error shows the `revert` that takes the delete back. --dry-run says whether that would be possible.
             """,
@@ -190,7 +189,10 @@ internal static class HelpTopics
         "scan" => new(
             """
             Prints one record per key, sorted by the bytes of the key. Select the keys with a prefix, or with --from and
-            --to.
+            --to. All records show one revision.
+
+            A pipe or file gets only what `load` reads back exactly, or the exit code is 2. As tsv and csv cannot show a
+            lease, keys with a lease or TTL need --json or --include-leased there.
             """,
             "recoverkv scan config/",
             "recoverkv scan --from a --to m --limit 100 --keys-only",
@@ -230,6 +232,8 @@ internal static class HelpTopics
                   [--keys-only] [--count-only] [--order ASCEND|DESCEND]
                   [--sort-by KEY|VERSION|CREATE|MODIFY|VALUE]
               delete KEY [RANGE_END | --prefix | --from-key] [--previous]
+
+            In get and delete, --all-keys takes the place of an empty prefix, which is refused.
 
             Nothing is applied if the input ends before the third empty line, or if anything but comments follows it. If
             a pipe is still open 1 s after the transaction, the command warns, stops reading and runs it.
@@ -339,14 +343,14 @@ internal static class HelpTopics
             "find /usr -type f -printf '%p\\t%s\\n' | recoverkv load -"),
         "dump" => new(
             """
-            Writes the records sorted by key, in a format that `load` reads. Without --at-one-point, the output may
-            include writes made during the export. Records that the format cannot represent are reported and skipped,
-            and the exit code is then 2. Keys with a lease or TTL, such as those of locks, are left out and counted. For
-            disaster recovery, use `backup`.
+            Writes the records sorted by key, in a format that `load` reads. All records show one revision, and only its
+            owner can read the file. Records that the format cannot represent are reported and skipped, and the exit
+            code is then 2. Keys with a lease or TTL, such as those of locks, are left out and counted. For disaster
+            recovery, use `backup`.
 
             With --from, the keys come from an archive as they were at any point, and no cluster is needed.
             """,
-            "recoverkv dump data.ndjson --at-one-point",
+            "recoverkv dump data.ndjson",
             "recoverkv dump --format csv",
             "recoverkv dump undo.ndjson --from s3://backups/kv --time 10m --prefix app/"),
         "status" => new(

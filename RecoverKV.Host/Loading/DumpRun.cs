@@ -16,8 +16,8 @@ internal sealed class DumpRun(Terminal terminal, string name, RecordFormat forma
     private long _refused;
     private long _leased;
 
-    /// <summary>Whether to write keys that have a lease. A dump cannot hold the lease, so loading makes them
-    /// permanent, and the key of a lock would block that lock forever.</summary>
+    /// <summary>Whether to write keys that have a lease. <c>load</c> cannot restore the lease, and a permanent
+    /// key of a lock would block that lock forever.</summary>
     public bool IncludeLeased { get; init; }
 
     /// <summary>Whether to print the result as JSON.</summary>
@@ -47,7 +47,7 @@ internal sealed class DumpRun(Terminal terminal, string name, RecordFormat forma
     /// <summary>Prints the result, and returns the exit code.</summary>
     public int Report()
     {
-        var needsLiteral = _encoder.NeedsLiteral();
+        var readBack = _encoder.Check();
         if (Json)
         {
             (IsStandardOutput(name) ? terminal.Error : terminal.Out).WriteLine(new JsonObject
@@ -57,35 +57,28 @@ internal sealed class DumpRun(Terminal terminal, string name, RecordFormat forma
                 ["leased"] = _leased,
                 ["leasedIncluded"] = IncludeLeased,
                 ["format"] = format.Name,
-                ["needsLiteral"] = needsLiteral,
+                ["needsLiteral"] = readBack != ReadBack.Exact,
             }.ToJsonString());
         }
         else
         {
-            PrintText(needsLiteral);
+            PrintText(readBack);
         }
 
-        return _refused == 0 ? ExitCode.Done : ExitCode.Usage;
+        return _refused == 0 && readBack != ReadBack.Changed ? ExitCode.Done : ExitCode.Usage;
     }
 
-    private void PrintText(bool needsLiteral)
+    private void PrintText(ReadBack readBack)
     {
         var leased = $"{_leased} {(_leased == 1 ? "key" : "keys")} with a lease or TTL";
         if (_leased > 0)
         {
             terminal.Error.WriteLine(IncludeLeased
-                ? $"included {leased}; `load` makes such keys permanent, including those of locks"
-                : $"left out {leased}, which `load` would make permanent; use --include-leased to keep such keys");
+                ? $"included {leased}; `load` refuses such keys without --include-leased"
+                : $"left out {leased}, which `load` cannot restore; --include-leased exports such keys as ndjson");
         }
 
-        if (needsLiteral)
-        {
-            var formatOption = _encoder.NeedsFormat ? $" --format {format.Name}" : "";
-            terminal.Error.WriteLine(
-                $"read this dump with `load --literal{formatOption}`: without that option, some of its data would be "
-                + "taken for a line ending, a header or the like");
-        }
-
+        _encoder.Report(readBack, terminal.Error);
         terminal.Error.WriteLine(_refused == 0
             ? $"dumped {_written}"
             : $"dumped {_written}, left out {_refused} that {format.Name} cannot represent; use --format ndjson");

@@ -3,7 +3,6 @@ using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
 using RecoverKV.Server;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Loading;
 
@@ -17,6 +16,9 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
 
     private readonly LoadProgress _progress = new(terminal.Error, terminal.ErrorIsTerminal);
     private RecordInput? _input;
+
+    /// <inheritdoc cref="RecordReader.IncludesLeased"/>
+    public bool IncludesLeased { get; init; }
 
     /// <summary>Stores the records of a stream, and returns the exit code.</summary>
     /// <param name="stream">The input.</param>
@@ -52,6 +54,7 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
             return new LoadResult(0, 0, failure, 0);
         }
 
+        _input.Reader.IncludesLeased = IncludesLeased;
         foreach (var note in _input.Notes) terminal.Error.WriteLine(note);
         long named = 0;
         var loader = new Loader(put, (line, error) =>
@@ -73,15 +76,6 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
         {
             var keys = leased == 1 ? "key" : "keys";
             terminal.Error.WriteLine($"left out {leased} {keys} with a lease or session, which would never expire");
-        }
-
-        var (permanent, first) = _input?.Reader.ShownLeases ?? default;
-        if (permanent > 0)
-        {
-            terminal.Error.WriteLine(
-                $"recoverkv: warning: the input shows a lease or TTL for {Excerpt.Of(first)}"
-                + (permanent > 1 ? $" and {permanent - 1} more" : "")
-                + "; `load` makes such keys permanent, and the key of a lock blocks that lock until it is deleted");
         }
 
         if (result.Failure is { } failure)

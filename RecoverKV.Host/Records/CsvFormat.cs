@@ -4,7 +4,8 @@ namespace RecoverKV.Host.Records;
 
 /// <summary>
 /// RFC 4180 with two fields, no heading line. A field with a comma, a quote, a CR or an LF stands in quotes, with
-/// quotes doubled. Bytes that are no UTF-8 pass as they are. Lines end with LF or CR LF.
+/// quotes doubled. Bytes that are no UTF-8 pass as they are. Lines end with LF or CR LF. See also
+/// <see cref="CsvFormulas"/>.
 /// </summary>
 internal sealed class CsvFormat : RecordFormat
 {
@@ -26,9 +27,11 @@ internal sealed class CsvFormat : RecordFormat
     /// <inheritdoc/>
     public override string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output)
     {
-        WriteField(key, output);
+        var escapes = CsvFormulas.HasFormula(key) || CsvFormulas.HasFormula(value);
+        WriteField(escapes ? CsvFormulas.Escape(key) : key, output);
         output.Write(","u8);
-        WriteField(value, output);
+        WriteField(escapes ? CsvFormulas.Escape(value) : value, output);
+        if (escapes) output.Write<byte>([(byte)',', .. CsvFormulas.Marker]);
         output.Write("\n"u8);
         return null;
     }
@@ -44,7 +47,10 @@ internal sealed class CsvFormat : RecordFormat
         if (Syntax.Field(ref rest, out var key, out var more) is { } keyError) return InputRecord.Bad(keyError);
         if (!more) return InputRecord.Bad(CsvSyntax.OneField);
         if (Syntax.Field(ref rest, out var value, out more) is { } valueError) return InputRecord.Bad(valueError);
-        return more ? InputRecord.Bad(CsvSyntax.TooManyFields) : InputRecord.Of(key, value);
+        if (!more) return InputRecord.Of(key, value);
+        List<byte[]> cells = [key, value, rest.ToArray()];
+        CsvFormulas.Unescape(cells);
+        return cells.Count > 2 ? InputRecord.Bad(CsvSyntax.TooManyFields) : InputRecord.Of(cells[0], cells[1]);
     }
 
     private static void WriteField(ReadOnlySpan<byte> field, IBufferWriter<byte> output)

@@ -30,10 +30,11 @@ internal abstract class RecordFormat : RecordParser
     /// written.</summary>
     public abstract string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output);
 
-    /// <summary>The same with the key's lease, if the format can show one, so that <c>load</c> can warn.</summary>
+    /// <summary>The same with the key's lease, which <c>load</c> must see so as not to make the key
+    /// permanent.</summary>
     public virtual string? Write(
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, IBufferWriter<byte> output) =>
-        Write(key, value, output);
+        lease == 0 ? Write(key, value, output) : $"{Name} cannot show its lease, so `load` would make it permanent";
 
     /// <summary>The format of a file: as named, else as its extension says, else TSV.</summary>
     public static RecordFormat Choose(string? name, string? file)

@@ -32,8 +32,8 @@ internal sealed class RecordReader(
     /// <summary>How many leased keys were left out.</summary>
     public long Leased { get; private set; }
 
-    /// <summary>How many of the returned records show a lease, and the key of the first.</summary>
-    public (long Count, byte[]? First) ShownLeases { get; private set; }
+    /// <summary>Whether a record that shows a lease may become a permanent key. Otherwise it is bad.</summary>
+    public bool IncludesLeased { get; set; }
 
     private ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
@@ -76,8 +76,8 @@ internal sealed class RecordReader(
         {
             item = item with { Line = _line + item.Line };
             Advance(length);
-            if (item is { ShowsLease: true, Error: null })
-                ShownLeases = (ShownLeases.Count + 1, ShownLeases.First ?? item.Record.Key);
+            if (item is { ShowsLease: true, Error: null } && !IncludesLeased)
+                item = item with { Error = "the key has a lease or TTL; `load --include-leased` makes it permanent" };
             if (item.Kind == InputKind.Record) return true;
             if (item.Kind == InputKind.Blank) Blank++;
             else if (item.Kind == InputKind.Leased) Leased++;

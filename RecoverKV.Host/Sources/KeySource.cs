@@ -128,7 +128,6 @@ internal sealed class KeySource(string name, string typed, string? given, Cluste
         }
 
         if (reader.Leased > 0) warn($"left out {reader.Leased} of the source's keys, which have a lease or session");
-        if (reader.ShownLeases.Count > 0) warn("the source shows leases or TTLs, but `apply` writes permanent keys");
         // Either whole and relative keys are mixed, or a dump has only keys beside the prefix.
         if (_own is null && other > 0 && (_below > 0) != mayBeDump)
             throw new UsageException(

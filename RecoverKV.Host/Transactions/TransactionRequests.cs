@@ -35,7 +35,7 @@ internal sealed class TransactionRequests
 
     private void AddPut(ByteForm form)
     {
-        var (key, previous) = (Arguments.Key(), Previous());
+        var (key, previous) = (Arguments.Key(), Arguments.Previous());
         var value = new Argument<string?>("VALUE") { Arity = ArgumentArity.ZeroOrOne };
         var keepValue = Arguments.Flag("--ignore-value", "");
         var command = new Command("put") { key, value, previous, keepValue };
@@ -88,7 +88,7 @@ internal sealed class TransactionRequests
 
     private void AddDelete(ByteForm form)
     {
-        var (command, previous) = (new Command("del"), Previous());
+        var (command, previous) = (new Command("del"), Arguments.Previous());
         command.Aliases.Add("delete");
         var range = new RequestRange(command, form);
         command.Add(previous);
@@ -103,8 +103,6 @@ internal sealed class TransactionRequests
         _requests.Add(command, read);
     }
 
-    private static Option<bool> Previous() => Arguments.Flag("--previous", "");
-
     private static Option<string> OneOf(string name, params string[] values)
     {
         var option = new Option<string>(name);
@@ -115,7 +113,7 @@ internal sealed class TransactionRequests
     /// <summary>One key; those below another one; all that begin with it, or from it on.</summary>
     private sealed class RequestRange
     {
-        private readonly Argument<string> _key = new("KEY");
+        private readonly Argument<string?> _key = new("KEY") { Arity = ArgumentArity.ZeroOrOne };
         private readonly Argument<string?> _end = new("RANGE_END") { Arity = ArgumentArity.ZeroOrOne };
         private readonly Option<bool> _prefix = Arguments.Flag("--prefix", "");
         private readonly Option<bool> _fromKey = Arguments.Flag("--from-key", "");
@@ -124,22 +122,21 @@ internal sealed class TransactionRequests
         public RequestRange(Command command, ByteForm form)
         {
             _form = form;
-            command.With(_key, _end, _prefix, _fromKey);
+            command.With(_key, _end, _prefix, _fromKey, AllKeys.NewOption());
         }
 
         public KeyRange Read(ParseResult parsed)
         {
-            var key = new Key(_form.Read("KEY", parsed.GetRequiredValue(_key)));
+            var key = _form.KeyOf("KEY", parsed.GetValue(_key));
             // As in etcd: no end is none, and one that is not behind the key leaves nothing between.
             var end = parsed.GetValue(_end) is { Length: > 0 } word ? _form.KeyOf("RANGE_END", word) : null;
-            return (end, parsed.GetValue(_prefix), parsed.GetValue(_fromKey)) switch
+            return (end, parsed.GetValue(_prefix) || AllKeys.IsGiven(parsed), parsed.GetValue(_fromKey)) switch
             {
-                (null, true, false) => KeyRange.Prefix(key),
-                (null, false, true) => KeyRange.Between(key, null),
-                (null, false, false) when key.Length > 0 => KeyRange.Only(key),
-                ({ } to, false, false) => KeyRange.Between(key, to > key ? to : key),
-                (null, false, false) => throw new UsageException("the key must not be empty"),
-                _ => throw new UsageException("specify at most one of RANGE_END, --prefix and --from-key"),
+                (null, true, false) => KeyRange.Prefix(AllKeys.OrKey(parsed, key)),
+                (null, false, true) => KeyRange.Between(AllKeys.OrKey(parsed, key), null),
+                (null, false, false) => KeyRange.Only(AllKeys.OrKey(parsed, key)),
+                ({ } to, false, false) => KeyRange.Between(key, to > key!.Value ? to : key),
+                _ => throw new UsageException("specify at most one of RANGE_END, --prefix, --from-key and --all-keys"),
             };
         }
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
 
@@ -21,7 +22,7 @@ internal sealed class PermissionRangeArguments
 
     private readonly Option<bool> _prefix = Arguments.Flag("--prefix", "All keys that start with KEY.");
     private readonly Option<bool> _fromKey = Arguments.Flag("--from-key", "All keys from KEY on.");
-    private readonly Option<bool> _all = Arguments.Flag("--all-keys", "All keys, in place of KEY.");
+    private readonly Option<bool> _all = AllKeys.NewOption();
     private readonly ByteFormOptions _form;
 
     /// <summary>Adds them to a command.</summary>
@@ -43,8 +44,8 @@ internal sealed class PermissionRangeArguments
         return (key, end, parsed.GetValue(_prefix), parsed.GetValue(_fromKey), parsed.GetValue(_all)) switch
         {
             (null, null, false, false, true) => KeyRange.All,
-            ({ } prefix, null, true, false, false) => KeyRange.Prefix(prefix),
-            ({ } first, null, false, true, false) => KeyRange.Between(first, null),
+            ({ }, null, true, false, false) => KeyRange.Prefix(AllKeys.OrKey(parsed, key)),
+            ({ }, null, false, true, false) => KeyRange.Between(AllKeys.OrKey(parsed, key), null),
             ({ Length: > 0 } only, null, false, false, false) => KeyRange.Only(only),
             ({ }, null, false, false, false) => throw new UsageException("the key must not be empty"),
             ({ } first, { } last, false, false, false) => first < last

@@ -11,13 +11,16 @@ namespace RecoverKV.Host.Commands.Changes;
 /// <param name="SkipsLeased">Whether it may leave some of the keys alone because of their leases.</param>
 internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = null, bool SkipsLeased = false)
 {
-    private const int CheckedKeys = 4096;
+    private const int PageKeys = 4096;
+
+    /// <summary>How long further pages of a large change are searched for leases.</summary>
+    private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(0.5);
 
     public static readonly UndoVerdict Leased = new("`revert` skips keys with a lease or TTL");
 
     /// <summary>The conditions of the promise.</summary>
     public string Terms => (Until is { } time ? $"until {ChangeSummary.Show(time)}, " : "")
-        + "while the history has space" + (SkipsLeased ? ", except keys with a lease or TTL" : "");
+        + "while the history has space" + (SkipsLeased ? ", except any keys with a lease or TTL" : "");
 
     /// <summary>The verdict on a plan, or on the revisions of a command. It uses no uid.</summary>
     public static async Task<UndoVerdict> OfAsync(RecoverKvClient client, KeyEdit edit, CancellationToken cancellation)
@@ -30,7 +33,7 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
             // A plan asks for no changes, which still checks the permissions of a revert.
             var last = isPlan ? await client.History.PresentAsync(range, cancellation) : edit.Last;
             var from = isPlan ? last : edit.First - 1;
-            var query = new HistoryQuery(HistoryQuestion.Changes, from, last, CheckedKeys, KeysOnly: true);
+            var query = new HistoryQuery(HistoryQuestion.Changes, from, last, PageKeys, KeysOnly: true);
             var (page, _) = await client.History.AskAsync(range, query with { AsWriter = true }, cancellation);
             // A node of 0.6.0 sends it only with the window.
             var room = page.Room != default ? page.Room : (await client.History.WindowAsync(range, cancellation)).Room;
@@ -42,10 +45,11 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
                 : (page.Changes.Count, page.Changes.Count(c => RevertCase.IsLeased(c.Before, c.After, isNamed)));
             var isPartial = !isPlan && page.More;
             if (leased > 0 && leased == keys && !isPartial) return Leased;
+            var rest = page.Changes is [.., var seen] ? range.After(seen.Key, reverse: false) : range;
+            var skips = leased > 0 || isPartial && await MayHaveLeasedAsync(client, rest, edit, cancellation);
             var start = edit.Started ?? DateTimeOffset.UtcNow;
             return new(
-                null, room.KeepSeconds is > 0 and < int.MaxValue ? start.AddSeconds(room.KeepSeconds) : null,
-                leased > 0 || isPartial);
+                null, room.KeepSeconds is > 0 and < int.MaxValue ? start.AddSeconds(room.KeepSeconds) : null, skips);
         }
         catch (PermissionDeniedException)
         {
@@ -55,6 +59,20 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
         {
             return new("the nodes run a release without `revert`");
         }
+    }
+
+    private static async Task<bool> MayHaveLeasedAsync(
+        RecoverKvClient client, KeyRange range, KeyEdit edit, CancellationToken cancellation)
+    {
+        var (start, isLate) = (TimeProvider.System.GetTimestamp(), false);
+        var pages = client.History.ChangePagesAsync(range, edit.First - 1, edit.Last, keysOnly: true, cancellation);
+        await foreach (var page in pages)
+        {
+            if (isLate || page.Any(change => RevertCase.IsLeased(change.Before, change.After, false))) return true;
+            isLate = TimeProvider.System.GetElapsedTime(start) > SearchTime;
+        }
+
+        return false;
     }
 
     /// <summary>Shows the verdict in the summary of a plan.</summary>

@@ -11,7 +11,7 @@ using RecoverKV.Server;
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point|--from URL] [--prefix P]
-/// [--include-leased] [--json]</c></summary>
+/// [--mixed-revisions] [--include-leased] [--json]</c></summary>
 internal static class DumpCommand
 {
     public static Command Create(CommandContext context)
@@ -36,10 +36,11 @@ internal static class DumpCommand
         var atOnePoint = new Option<bool>("--at-one-point")
         {
             Description =
-                "Export a consistent point-in-time view. A node writes a checkpoint (snapshot) for this purpose.",
+                "Read a checkpoint (snapshot), which a node writes for this purpose. No compaction can fail the dump.",
         };
+        var mixed = Arguments.MixedRevisions();
         var includeLeased = Arguments.Flag(
-            "--include-leased", "Also export keys that have a lease or TTL. Loading them makes them permanent.");
+            "--include-leased", "Also export keys that have a lease or TTL. It requires the format ndjson.");
         var json = Arguments.Flag(
             "--json",
             "Print the result as JSON. Without FILE, it goes to standard error, and the default format is ndjson.");
@@ -58,10 +59,11 @@ internal static class DumpCommand
                             Consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable,
                             Node = parsed.GetValue(node),
                             Range = range,
+                            AllowMixedRevisions = parsed.GetValue(mixed),
                         },
                         ended),
                 cancellation));
-        command.With(file, format, stale, node, atOnePoint, includeLeased, json, prefix, from);
+        command.With(file, format, stale, node, atOnePoint, mixed, includeLeased, json, prefix, from);
         var (point, fromCluster) = (new ArchivePoint(command), (AsynchronousCommandLineAction)command.Action!);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -96,6 +98,8 @@ internal static class DumpCommand
                 : KeyRange.All;
             var fallback = parsed.GetValue(json) && DumpRun.IsStandardOutput(name) ? "ndjson" : null;
             var chosen = RecordFormat.Choose(parsed.GetValue(format) ?? fallback, name);
+            if (parsed.GetValue(includeLeased) && chosen is not NdjsonFormat)
+                throw new UsageException($"--include-leased requires --format ndjson: {chosen.Name} shows no leases");
             Task<int> Dump(CancellationToken ended) => RunAsync(
                 context.Terminal, read(range, ended), name, chosen, parsed.GetValue(includeLeased),
                 parsed.GetValue(json));
@@ -124,7 +128,7 @@ internal static class DumpCommand
         return run.Report();
     }
 
-    /// <summary>Writes a file, which appears under its name only when it is complete.</summary>
+    /// <summary>Writes a private file, which appears under its name only when it is complete.</summary>
     private static async Task WriteFileAsync(string name, Func<Stream, Task> write)
     {
         string? partial = null;
@@ -142,20 +146,15 @@ internal static class DumpCommand
                 }
             }
 
-            // Who may read the old one may read the new one.
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (target.Exists && !OperatingSystem.IsWindows()) options.UnixCreateMode = target.UnixFileMode;
             var beside = $"{target.FullName}.{Guid.NewGuid():N}.partial";
-            await using (var output = new FileStream(beside, options))
+            await using (var output = PrivateFile.Create(beside))
             {
                 partial = beside;
                 await write(output);
                 FileSync.Flush(output);
             }
 
-            // Unlike a rename, this keeps the access control list.
-            if (target.Exists && OperatingSystem.IsWindows()) File.Replace(partial, target.FullName, null);
-            else DurableFiles.Move(partial, target.FullName);
+            DurableFiles.Move(partial, target.FullName);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -24,9 +24,14 @@ internal static class LoadCommand
             "Check the input and show its first records, but store nothing. If a cluster is named and responds, also "
             + "check permissions, space and undo.");
         var json = Arguments.Flag("--json", "Print the result as JSON.");
+        var includeLeased = Arguments.Flag(
+            "--include-leased", "Store the records that show a lease, session or TTL as permanent keys.");
         LoadOptions options = null!;
         LoadRun NewRun(ParseResult parsed) =>
-            new(context.Terminal, options.Read(parsed, parsed.GetRequiredValue(file)), parsed.GetValue(json));
+            new(context.Terminal, options.Read(parsed, parsed.GetRequiredValue(file)), parsed.GetValue(json))
+            {
+                IncludesLeased = parsed.GetValue(includeLeased),
+            };
 
         var command = context.NewCommand("load",
             "Import keys and values from TSV, CSV, JSON or .env files",
@@ -49,7 +54,7 @@ internal static class LoadCommand
             timeout: 60, offline: parsed => CheckAsync(parsed, null, CancellationToken.None));
         command.Add(file);
         options = new LoadOptions(command);
-        return command.With(dryRun, json);
+        return command.With(includeLeased, dryRun, json);
 
         async Task<int> CheckAsync(ParseResult parsed, LoadPlan? plan, CancellationToken cancellation)
         {

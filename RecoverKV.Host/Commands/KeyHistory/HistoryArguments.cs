@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Backups;
@@ -20,7 +21,7 @@ internal sealed class HistoryArguments
     public HistoryArguments(CommandContext context, Command command, params Option[] own)
     {
         command.With([_prefix, .. own, JsonOutput.NewOption()]);
-        Key = KeyArguments.Key(command, mayBeEmpty: true);
+        Key = KeyArguments.Key(command, mayBeAll: true);
         _archive = new ArchiveOptions(command.With(_from));
         _space = context.ShellSpace;
         if (_space is not null) command.Options.Remove(command.Options.First(one => one.Name == SpaceOption.Name));
@@ -34,13 +35,12 @@ internal sealed class HistoryArguments
 
     public KeyArguments Key { get; }
 
-    public bool IsPrefix(ParseResult parsed) => parsed.GetValue(_prefix);
+    public bool IsPrefix(ParseResult parsed) => parsed.GetValue(_prefix) || AllKeys.IsGiven(parsed);
 
     public string? Url(ParseResult parsed) => parsed.GetValue(_from);
 
-    public KeyRange RangeOf(ParseResult parsed) => IsPrefix(parsed) ? KeyRange.Prefix(Key.KeyOf(parsed))
-        : Key.KeyOf(parsed) is { Length: > 0 } key ? KeyRange.Only(key)
-        : throw new UsageException("the key must not be empty");
+    public KeyRange RangeOf(ParseResult parsed) =>
+        IsPrefix(parsed) ? KeyRange.Prefix(Key.KeyOf(parsed)) : KeyRange.Only(Key.KeyOf(parsed));
 
     /// <summary>Runs work on the archive that <c>--cluster</c> names, or else on that of the running cluster, or
     /// without one on the only archive.</summary>

@@ -31,8 +31,7 @@ internal sealed class RevertCommand
         "--to-time", "TIME",
         "Return the keys to their state at this time, such as 2026-03-01T14:30:00Z, or this long ago, such as 10m.");
 
-    private readonly Option<bool> _yes =
-        Arguments.Flag("--yes", "Allow an empty prefix, and do not ask for confirmation.");
+    private readonly Option<bool> _yes = Arguments.Flag("--yes", "Do not ask for confirmation.");
 
     private readonly CommandContext _context;
     private readonly Command _command;
@@ -43,8 +42,8 @@ internal sealed class RevertCommand
         _context = context;
         _command = context.NewCommand("revert", "Take back a change, or return keys to an earlier state", parsed =>
         {
-            var target = TargetOf(parsed);
-            return (client, cancellation) => RunAsync(parsed, client, target, cancellation);
+            var (range, target) = (_keys!.RangeOf(parsed), TargetOf(parsed));
+            return (client, cancellation) => RunAsync(parsed, client, range, target, cancellation);
         }, timeout: 60);
         _keys = new HistoryArguments(
             context, _command, _revision, _toRevision, _toTime, ChangeSummary.NewOption(), _yes);
@@ -67,9 +66,6 @@ internal sealed class RevertCommand
 
     private RevertTarget TargetOf(ParseResult parsed)
     {
-        // It usually is a variable that is not set.
-        if (_keys.RangeOf(parsed).From.IsEmpty && !parsed.GetValue(_yes) && !ChangeSummary.IsDryRun(parsed))
-            throw new UsageException("an empty prefix selects all keys; add --yes if you mean that");
         var target = (parsed.GetValue(_revision), parsed.GetValue(_toRevision), parsed.GetValue(_toTime)) switch
         {
             ({ } revisions, 0, null) => revisions,
@@ -85,9 +81,8 @@ internal sealed class RevertCommand
     }
 
     private async Task<int> RunAsync(
-        ParseResult parsed, RecoverKvClient client, RevertTarget target, CancellationToken cancellation)
+        ParseResult parsed, RecoverKvClient client, KeyRange range, RevertTarget target, CancellationToken cancellation)
     {
-        var range = _keys.RangeOf(parsed);
         var cluster = (await client.ReadViewAsync(ReadConsistency.Stale, cancellation)).Cluster;
         using var progress = new StepProgress(Terminal);
         if (_keys.Url(parsed) is null) return await RevertAsync(cluster, null);

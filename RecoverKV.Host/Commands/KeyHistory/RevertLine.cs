@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
@@ -15,8 +16,8 @@ internal static class RevertLine
         var text = Encoding.UTF8.GetString(key.Bytes.Span);
         var isText = !text.StartsWith('-') && text.All(
             c => IsPlain(c) || !OperatingSystem.IsWindows() && c is >= ' ' and <= '~' and not ('\'' or '\\'));
-        var line = $"revert {(isText ? Quote(text) : $"{Convert.ToHexStringLower(key.Bytes.Span)} --hex")}"
-            + $"{(isPrefix ? " --prefix" : "")} {target}{(key.Length == 0 ? " --yes" : "")}";
+        var named = isText ? Quote(text) : $"{Convert.ToHexStringLower(key.Bytes.Span)} --hex";
+        var line = $"revert {(key.Length == 0 ? AllKeys.Name : isPrefix ? $"{named} --prefix" : named)} {target}";
         return context.ShellSpace is null ? string.Join(' ', ["recoverkv", line, .. Connection(parsed)]) : line;
     }
 

@@ -2,10 +2,11 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>delete KEY [--prefix] [--dry-run] [--hex|--base64]</c></summary>
+/// <summary><c>delete KEY [--prefix]|--all-keys [--previous] [--dry-run] [--hex|--base64]</c></summary>
 internal static class DeleteCommand
 {
     public static Command Create(CommandContext context)
@@ -13,20 +14,22 @@ internal static class DeleteCommand
         KeyArguments words = null!;
         var prefix = Arguments.Flag(
             "--prefix", "Atomically delete all keys that start with KEY, and print their number.");
+        var previous = Arguments.Previous();
         var command = context.NewCommand("delete", "Delete a key, or all keys with a prefix", parsed =>
         {
-            var key = words.KeyOf(parsed);
+            var (key, form, withPrevious) = (words.KeyOf(parsed), words.FormOf(parsed), parsed.GetValue(previous));
             return async (client, cancellation) =>
             {
-                var edit = new KeyEdit(key, parsed.GetValue(prefix));
+                var edit = new KeyEdit(key, parsed.GetValue(prefix) || AllKeys.IsGiven(parsed));
                 var (range, isDryRun) = (edit.Range, ChangeSummary.IsDryRun(parsed));
+                var delete = Operation.Delete(range, withPrevious);
                 long? count = null;
                 if (isDryRun) await WriteCheck.RequireAsync(client, range, cancellation);
                 if ((edit.IsPrefix || isDryRun) && !await KeyRemoval.AnnounceAsync(
                     context.Terminal, parsed, client, CountAsync, cancellation, AddUndoAsync))
                     return count == 0 ? ExitCode.Negative : ExitCode.Done;
                 var deleting = edit.IsPrefix
-                    ? DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation)
+                    ? DeleteRangeAsync(context.Terminal, parsed, client, delete, form, cancellation)
                     : DeleteKeyAsync();
                 if (await deleting.OrHistoryAsync() is not { } revision)
                 {
@@ -38,18 +41,23 @@ internal static class DeleteCommand
                     context, parsed, client, revision > 0 ? edit.At(revision) : edit with { IsUncertain = true });
                 return ExitCode.Done;
 
+                // Returns the revision, or null if the key was absent. It is 0 if that is unknown, because the revision
+                // may then be that of another write.
                 async Task<long?> DeleteKeyAsync()
                 {
                     try
                     {
                         var result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
-                        return Print(context.Terminal, parsed, result, words.FormOf(parsed));
+                        if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return null;
+                        VersionOutput.WriteWritten(
+                            context.Terminal, parsed, result, form, withPrevious, isDelete: true);
+                        return result.PreviousOmitted ? 0 : result.Revision;
                     }
-                    catch (PermissionDeniedException)
+                    catch (PermissionDeniedException) when (!withPrevious)
                     {
                         // The user may be allowed to write the key, but not to read it.
                         edit = edit with { IsUnreadable = true };
-                        return await DeleteRangeAsync(context.Terminal, parsed, client, range, cancellation);
+                        return await DeleteRangeAsync(context.Terminal, parsed, client, delete, form, cancellation);
                     }
                 }
 
@@ -60,7 +68,7 @@ internal static class DeleteCommand
                     {
                         count = (await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation)).Count;
                     }
-                    catch (PermissionDeniedException) when (isDryRun)
+                    catch (PermissionDeniedException) when (isDryRun && !withPrevious)
                     {
                         // The user may write the keys, so the real run would succeed.
                         edit = edit with { IsUnreadable = true };
@@ -77,35 +85,36 @@ internal static class DeleteCommand
             };
         });
         command.Aliases.Add("del");
-        words = KeyArguments.Key(command);
-        return command.With(prefix, ChangeSummary.NewOption(), JsonOutput.NewOption());
-    }
-
-    // Returns the revision, or null if the key was absent. It is 0 if that is unknown, because the revision may then be
-    // that of another write.
-    private static long? Print(Terminal terminal, ParseResult parsed, WriteResult result, ByteForm form)
-    {
-        if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return null;
-        if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(terminal, result, form, isDelete: true);
-        else VersionOutput.WriteWritten(terminal, result, form);
-        return result.PreviousOmitted ? 0 : result.Revision;
+        words = KeyArguments.Key(command, mayBeAll: true);
+        return command.With(prefix, previous, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 
     private static async Task<long?> DeleteRangeAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation)
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, TransactionOperation delete, ByteForm form,
+        CancellationToken cancellation)
     {
-        var result = await client.Transaction().Then(Operation.Delete(range)).CommitAsync(cancellation);
+        var result = await client.Transaction().Then(delete).CommitAsync(cancellation);
         long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
         if (count == 0) return null;
         if (count is null)
             terminal.Error.WriteLine(
                 "recoverkv: the keys were deleted, but their number is unknown because the original response was lost");
+        var previous = result.IsOmitted ? [] : result.Outcomes[0].Items;
         JsonOutput.Print(terminal, parsed, count is null ? null : $"deleted {count}", json =>
         {
             if (count is { } known) json.WriteNumber("deleted", known);
             json.WritePosition(result.Uid, result.Revision);
             if (result.IsOmitted) json.WriteBoolean("omitted", true);
+            if (previous.Count > 0) json.WriteObjects("items", previous, item => json.WriteItem(item, form));
         });
+        foreach (var item in JsonOutput.IsRequested(parsed) ? [] : previous)
+        {
+            VersionOutput.WriteLine(terminal, item.Key.Bytes.Span, form);
+            VersionOutput.WriteLine(terminal, item.Value.Span, form);
+        }
+
+        if (!result.IsOmitted && result.Outcomes[0].More)
+            terminal.Error.WriteLine($"recoverkv: only {previous.Count} of {count} keys fit in the response");
         return count is null ? 0 : result.Revision;
     }
 }

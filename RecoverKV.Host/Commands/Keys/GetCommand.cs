@@ -5,7 +5,7 @@ using Version = RecoverKV.Client.Contracts.Version;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>get KEY [--prefix] [--revision N] [--stale|--available] [--with-uid] [--with-revisions]
+/// <summary><c>get KEY [--prefix] [--revision N] [--stale|--available] [--with-uid] [--with-revisions] [--raw]
 /// [--hex|--base64] [--json]</c></summary>
 internal static class GetCommand
 {
@@ -24,12 +24,15 @@ internal static class GetCommand
         var withRevisions = Arguments.Flag(
             "--with-revisions",
             "First print a line with the fields that `txn` can compare: create, mod, ver and lease.");
+        var raw = Arguments.Flag("--raw", "Print no newline after the value, so that `put` can read it back.");
         var command = context.NewCommand("get", "Print the value of a key", parsed =>
         {
             var key = words.KeyOf(parsed);
             var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale
                 : parsed.GetValue(available) ? ReadConsistency.Available
                 : ReadConsistency.Linearizable;
+            if (parsed.GetValue(raw) && (range.IsRequested(parsed) || JsonOutput.IsRequested(parsed)))
+                throw new UsageException("--raw applies only to a single key, and not to --json");
             if (range.IsRequested(parsed))
             {
                 if (parsed.GetValue(available) || parsed.GetValue(withUid) || parsed.GetValue(withRevisions))
@@ -39,7 +42,6 @@ internal static class GetCommand
                     new ScanOptions { Revision = parsed.GetValue(revision), Consistency = consistency });
             }
 
-            if (key.Length == 0) throw new UsageException("the key must not be empty (see --help)");
             var query = new RangeQuery { Range = KeyRange.Only(key), Revision = parsed.GetValue(revision) };
             var isOfRange = query.Revision > 0 || parsed.GetValue(withRevisions);
             if (isOfRange && consistency == ReadConsistency.Available)
@@ -71,12 +73,13 @@ internal static class GetCommand
                 if (parsed.GetValue(withRevisions))
                     context.Terminal.Out.WriteLine(
                         $"create {item!.CreateRevision} mod {item.ModRevision} ver {item.Version} lease {item.Lease}");
-                VersionOutput.WriteValue(context.Terminal, found.Value.Span, words.FormOf(parsed));
+                VersionOutput.WriteValue(
+                    context.Terminal, found.Value.Span, words.FormOf(parsed), endsLine: !parsed.GetValue(raw));
                 return ExitCode.Done;
             };
         });
-        words = KeyArguments.Key(command, mayBeEmpty: true);
-        command.With(revision, stale, available, withUid, withRevisions);
+        words = KeyArguments.Key(command, mayBeAll: true);
+        command.With(revision, stale, available, withUid, withRevisions, raw);
         range = new GetRange(command);
         return command.With(JsonOutput.NewOption());
     }

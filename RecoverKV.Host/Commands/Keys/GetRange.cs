@@ -2,6 +2,7 @@ using System.Buffers;
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
@@ -20,10 +21,12 @@ internal sealed class GetRange
     private readonly Option<bool> _valuesOnly = Arguments.Flag(
         "--print-value-only", "For a range, print only the values.");
 
+    private readonly Option<bool> _mixed = Arguments.MixedRevisions();
+
     /// <summary>Adds the options to the command.</summary>
     public GetRange(Command command)
     {
-        command.With(_prefix, _fromKey, _limit, _keysOnly, _valuesOnly);
+        command.With(_prefix, _fromKey, _limit, _keysOnly, _valuesOnly, _mixed);
     }
 
     /// <summary>Whether a range is read, instead of one key.</summary>
@@ -34,7 +37,7 @@ internal sealed class GetRange
         if (prefix && fromKey) throw new UsageException("--prefix and --from-key cannot be used together");
         if (parsed.GetValue(_keysOnly) && parsed.GetValue(_valuesOnly))
             throw new UsageException("--keys-only and --print-value-only cannot be used together");
-        if (prefix || fromKey) return true;
+        if (prefix || fromKey || AllKeys.IsGiven(parsed)) return true;
         return parsed.GetValue(_keysOnly) || parsed.GetResult(_limit) is { Implicit: false }
             ? throw new UsageException("--keys-only and --limit require --prefix or --from-key")
             : false;
@@ -47,10 +50,11 @@ internal sealed class GetRange
         var limit = parsed.GetValue(_limit) is > 0 and var given ? given : long.MaxValue;
         var (keys, values) = (!parsed.GetValue(_valuesOnly), !parsed.GetValue(_keysOnly));
         var isJson = JsonOutput.IsRequested(parsed);
+        options = options with { Range = range, AllowMixedRevisions = parsed.GetValue(_mixed) };
         return async (client, cancellation) =>
         {
             await new RecordWriter(terminal, terminal.Output, Write)
-                .WriteAsync(ScanCommand.ItemsAsync(client, options with { Range = range }, limit, cancellation));
+                .WriteAsync(ScanCommand.ItemsAsync(client, options, limit, cancellation));
             return ExitCode.Done;
         };
 

@@ -1,15 +1,16 @@
-using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>put KEY VALUE|-|--file FILE [--lease ID|--ttl DURATION|--keep-lease] [--hex|--base64]</c></summary>
+/// <summary><c>put KEY VALUE|-|--file FILE [--lease ID|--ttl DURATION|--keep-lease] [--previous]
+/// [--hex|--base64]</c></summary>
 internal static class PutCommand
 {
     public static Command Create(CommandContext context)
     {
         KeyArguments words = null!;
         KeyLifeOptions life = null!;
+        var previous = Arguments.Previous();
         var command = context.NewCommand("put", "Set the value of a key", parsed =>
         {
             var key = words.KeyOf(parsed);
@@ -17,32 +18,18 @@ internal static class PutCommand
             var options = life.Read(parsed);
             return async (client, cancellation) =>
             {
-                Task<WriteResult> PutAsync(bool returnPrevious) => options is null
-                    ? client.PutAsync(key, value, returnPrevious, cancellation)
-                    : client.PutAsync(key, value, options with { ReturnPrevious = returnPrevious }, cancellation);
-
-                var edit = new KeyEdit(key);
-                WriteResult result;
-                try
-                {
-                    result = await PutAsync(returnPrevious: true).OrHistoryAsync();
-                }
-                catch (PermissionDeniedException)
-                {
-                    // The user may be allowed to write the key, but not to read it.
-                    edit = edit with { IsUnreadable = true };
-                    result = await PutAsync(returnPrevious: false).OrHistoryAsync();
-                }
-
-                var form = words.FormOf(parsed);
-                if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(context.Terminal, result, form);
-                else VersionOutput.WriteWritten(context.Terminal, result, form);
-                await UndoHint.PrintAsync(context, parsed, client, edit.At(result.Revision));
+                var withPrevious = parsed.GetValue(previous);
+                var writing = options is null
+                    ? client.PutAsync(key, value, withPrevious, cancellation)
+                    : client.PutAsync(key, value, options with { ReturnPrevious = withPrevious }, cancellation);
+                var result = await writing.OrHistoryAsync();
+                VersionOutput.WriteWritten(context.Terminal, parsed, result, words.FormOf(parsed), withPrevious);
+                await UndoHint.PrintAsync(context, parsed, client, new KeyEdit(key).At(result.Revision));
                 return ExitCode.Done;
             };
         });
         words = KeyArguments.KeyAndValue(command);
         life = new KeyLifeOptions(command);
-        return command.With(JsonOutput.NewOption());
+        return command.With(previous, JsonOutput.NewOption());
     }
 }

@@ -8,7 +8,8 @@ using RecoverKV.Server;
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>scan [PREFIX] [--from KEY] [--to KEY] [--after KEY] [--revision N] [--limit N] [--reverse]
-/// [--count-only|--keys-only] [--hex|--base64] [--stale] [--format F|--json]</c></summary>
+/// [--count-only|--keys-only] [--hex|--base64] [--stale] [--mixed-revisions] [--include-leased]
+/// [--format F|--json]</c></summary>
 internal static class ScanCommand
 {
     public static Command Create(CommandContext context)
@@ -23,6 +24,11 @@ internal static class ScanCommand
         var keys = Arguments.Flag("--keys-only", "Print only the keys, one per line.");
         var count = Arguments.Flag("--count-only", "Print only the number of keys.");
         var stale = Arguments.Stale();
+        var mixed = Arguments.MixedRevisions();
+        var includeLeased = Arguments.Flag(
+            "--include-leased",
+            "Write keys with a lease or TTL as tsv or csv to a pipe or file too. Do not load that output: it shows no "
+            + "leases.");
         var format = FormatOption.Create();
         var json = JsonOutput.NewOption();
         var command = context.NewCommand(
@@ -34,6 +40,7 @@ internal static class ScanCommand
                     Range = range.Read(parsed, form, parsed.GetValue(range.Prefix)),
                     After = form.KeyOf("--after", parsed.GetValue(after)),
                     Revision = parsed.GetValue(revision),
+                    AllowMixedRevisions = parsed.GetValue(mixed),
                     Reverse = parsed.GetValue(reverse),
                     Consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable,
                 };
@@ -53,12 +60,12 @@ internal static class ScanCommand
                     : RecordFormat.Choose(isJson ? "ndjson" : parsed.GetValue(format), null);
                 return (client, cancellation) => PrintAsync(
                     context.Terminal, ItemsAsync(client, options, parsed.GetValue(limit), cancellation), chosen, form,
-                    isJson, mayBeLoaded: options.Revision != 0 || parsed.GetValue(format) is not null);
+                    isJson, parsed.GetValue(includeLeased));
             });
         range = new RangeArguments(command, "Print");
         command.With(after, revision, limit, reverse, keys, count);
         bytes = new ByteFormOptions(command, "PREFIX, range bounds and printed keys and values");
-        command.With(stale, format, json);
+        command.With(stale, mixed, includeLeased, format, json);
         command.Validators.Add(result =>
         {
             if (result.GetValue(count)
@@ -98,17 +105,21 @@ internal static class ScanCommand
     /// <param name="format">Null for keys only.</param>
     /// <param name="form">The form of keys and values.</param>
     /// <param name="isJson">Whether keys alone are printed as JSON.</param>
-    /// <param name="mayBeLoaded">Whether to warn of leases that the format cannot show.</param>
+    /// <param name="includeLeased">Whether to print keys with a lease that the format cannot show.</param>
     private static async Task<int> PrintAsync(
         Terminal terminal, IAsyncEnumerable<ScanItem> items, RecordFormat? format, ByteForm form, bool isJson,
-        bool mayBeLoaded)
+        bool includeLeased)
     {
+        // What a terminal shows is not loaded.
+        var hidesLeases = format is not NdjsonFormat && (includeLeased || terminal.OutputIsTerminal);
+        var encoder = format is null ? null : new DumpEncoder(format, "-");
         var hasLeases = false;
         string? Write(ScanItem item, IBufferWriter<byte> output)
         {
             var key = form.Print(item.Key.Bytes.Span);
-            hasLeases |= item.Numbers.Lease != 0;
-            if (format is not null) return format.Write(key, form.Print(item.Value.Span), item.Numbers.Lease, output);
+            var lease = hidesLeases || encoder is null ? 0 : item.Numbers.Lease;
+            hasLeases |= lease != 0;
+            if (encoder is not null) return encoder.Write(key, form.Print(item.Value.Span), output, lease);
             if (isJson)
             {
                 JsonOutput.Write(output, json => json.WriteBytes("key", item.Key.Bytes, form));
@@ -123,14 +134,12 @@ internal static class ScanCommand
 
         var writer = new RecordWriter(terminal, terminal.Output, Write);
         await writer.WriteAsync(items);
-        if (hasLeases && mayBeLoaded && format is TsvFormat or CsvFormat)
-            terminal.Error.WriteLine(
-                $"recoverkv: warning: some keys have a lease or TTL, which {format.Name} does not show; `load` would "
-                + "make them permanent, unlike `revert`");
-        if (writer.Refused == 0) return ExitCode.Done;
+        var isMisread = !terminal.OutputIsTerminal && encoder?.Check() == ReadBack.Changed;
+        if (isMisread) encoder!.Report(ReadBack.Changed, terminal.Error);
+        if (writer.Refused == 0) return isMisread ? ExitCode.Usage : ExitCode.Done;
         terminal.Error.WriteLine(
-            $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written} keys; use --hex"
-            + (format is null ? "" : " or --format ndjson"));
+            $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written} keys; use "
+            + (hasLeases ? "--include-leased" : "--hex") + (format is null ? "" : " or --format ndjson"));
         return ExitCode.Usage;
     }
 }

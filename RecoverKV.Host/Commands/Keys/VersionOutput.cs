@@ -1,3 +1,4 @@
+using System.CommandLine;
 using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
@@ -6,10 +7,10 @@ namespace RecoverKV.Host.Commands;
 internal static class VersionOutput
 {
     /// <summary>Prints a value that stands alone, and so may span several lines.</summary>
-    public static void WriteValue(Terminal terminal, ReadOnlySpan<byte> value, ByteForm form)
+    public static void WriteValue(Terminal terminal, ReadOnlySpan<byte> value, ByteForm form, bool endsLine = true)
     {
         terminal.Output.Write(form.Print(value));
-        terminal.Output.Write("\n"u8);
+        if (endsLine) terminal.Output.Write("\n"u8);
         terminal.Output.Flush();
     }
 
@@ -22,34 +23,25 @@ internal static class VersionOutput
     public static ReadOnlySpan<byte> AsLine(Terminal terminal, ReadOnlySpan<byte> bytes, ByteForm form) =>
         terminal.OutputIsTerminal ? form.PrintInLine(bytes) : form.Print(bytes);
 
-    /// <summary>Prints the uid of a write of one key, and the previous value if there was one.</summary>
-    public static void WriteWritten(Terminal terminal, WriteResult result, ByteForm form)
+    /// <summary>Prints the uid of a write of one key, and its previous value if that is asked for.</summary>
+    public static void WriteWritten(
+        Terminal terminal, ParseResult parsed, WriteResult result, ByteForm form, bool withPrevious,
+        bool isDelete = false)
     {
-        terminal.Out.WriteLine($"uid {result.Uid}");
-        ReportOmitted(terminal, result);
-        if (result.Previous is not [{ } previous, ..]) return;
-        terminal.Out.Write("old ");
-        WriteLine(terminal, previous.Value.Span, form);
-    }
-
-    /// <summary>Prints the same as JSON.</summary>
-    public static void WriteWrittenJson(Terminal terminal, WriteResult result, ByteForm form, bool isDelete = false)
-    {
-        JsonOutput.Write(terminal, json =>
+        var previous = withPrevious && result.Previous is [var first, ..] ? first : null;
+        JsonOutput.Print(terminal, parsed, $"uid {result.Uid}", json =>
         {
             if (isDelete && !result.PreviousOmitted) json.WriteNumber("deleted", 1);
             json.WritePosition(result.Uid, result.Revision);
             if (result.PreviousOmitted) json.WriteBoolean("omitted", true);
-            if (result.Previous is [{ } previous, ..]) json.WriteBytes("previous", previous.Value, form);
+            if (previous is not null) json.WriteBytes("previous", previous.Value, form);
         });
-        ReportOmitted(terminal, result);
-    }
-
-    private static void ReportOmitted(Terminal terminal, WriteResult result)
-    {
-        if (result.PreviousOmitted)
+        if (withPrevious && result.PreviousOmitted)
             terminal.Error.WriteLine(
                 "recoverkv: the write was applied, but the previous value is unknown because the original response was "
                 + "lost");
+        if (previous is null || JsonOutput.IsRequested(parsed)) return;
+        terminal.Out.Write("old ");
+        WriteLine(terminal, previous.Value.Span, form);
     }
 }

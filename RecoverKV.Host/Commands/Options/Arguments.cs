@@ -14,7 +14,7 @@ internal static class Arguments
 
     /// <summary>A key.</summary>
     /// <param name="mayBeEmpty">Whether the command checks for an empty key itself.</param>
-    public static Argument<string> Key(bool mayBeEmpty = false)
+    public static Argument<string> Key()
     {
         var argument = new Argument<string>("KEY")
         {
@@ -22,7 +22,7 @@ internal static class Arguments
         };
         argument.Validators.Add(result =>
         {
-            if (!mayBeEmpty && result.GetValueOrDefault<string>() is "") result.AddError("the key must not be empty");
+            if (result.GetValueOrDefault<string>() is "") result.AddError("the key must not be empty");
         });
         return argument;
     }
@@ -73,6 +73,16 @@ internal static class Arguments
     /// <summary>An option without a value: the word behind it is the next one, also if it is "true".</summary>
     public static Option<bool> Flag(string name, string description) =>
         new(name) { Description = description, Arity = ArgumentArity.Zero };
+
+    /// <summary>Whether the pages of a read may show different revisions.</summary>
+    public static Option<bool> MixedRevisions() => Flag(
+        "--mixed-revisions",
+        "Read each page of keys at the newest revision. No compaction can fail the read, but it may show a part of a "
+        + "transaction.");
+
+    /// <summary>Whether a write prints what it has replaced.</summary>
+    public static Option<bool> Previous() => Flag(
+        "--previous", "Also print the previous value, which needs read permission. etcdctl's --prev-kv works too.");
 
     /// <summary>Whether reads may be old.</summary>
     public static Option<bool> Stale() => Flag(

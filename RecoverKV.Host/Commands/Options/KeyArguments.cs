@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
@@ -17,10 +18,17 @@ internal sealed class KeyArguments
     private readonly Argument<string>? _value;
     private readonly Option<string?>? _file;
 
-    private KeyArguments(Command command, bool hasValue, bool mayBeEmpty = false)
+    private KeyArguments(Command command, bool hasValue, bool mayBeAll = false)
     {
-        _key = Arguments.Key(mayBeEmpty);
+        _key = Arguments.Key();
         command.Add(_key);
+        if (mayBeAll)
+        {
+            _key.Arity = ArgumentArity.ZeroOrOne;
+            _key.Validators.Clear();
+            command.Add(AllKeys.NewOption());
+        }
+
         if (hasValue)
         {
             _value = new Argument<string>("VALUE")
@@ -45,9 +53,8 @@ internal sealed class KeyArguments
             : new ByteFormOptions(command, "KEY and printed values");
     }
 
-    /// <summary>Adds KEY and its form to a command.</summary>
-    public static KeyArguments Key(Command command, bool mayBeEmpty = false) =>
-        new(command, hasValue: false, mayBeEmpty);
+    /// <summary>Adds KEY and its form to a command, and <c>--all-keys</c> if that may take its place.</summary>
+    public static KeyArguments Key(Command command, bool mayBeAll = false) => new(command, hasValue: false, mayBeAll);
 
     /// <summary>Adds KEY, VALUE, <c>--file</c> and their form to a command.</summary>
     public static KeyArguments KeyAndValue(Command command) => new(command, hasValue: true);
@@ -56,11 +63,11 @@ internal sealed class KeyArguments
     public ByteForm FormOf(ParseResult parsed) => _form.Read(parsed);
 
     /// <summary>The key as it was given, to be named in a line.</summary>
-    public string Name(ParseResult parsed) => FailureText.OneLine(parsed.GetRequiredValue(_key));
+    public string Name(ParseResult parsed) => FailureText.OneLine(parsed.GetValue(_key) ?? "''");
 
-    /// <summary>The key.</summary>
-    /// <exception cref="UsageException">It has another form.</exception>
-    public Key KeyOf(ParseResult parsed) => new(FormOf(parsed).Read("KEY", parsed.GetRequiredValue(_key)));
+    /// <summary>The key. It is empty only for <c>--all-keys</c>.</summary>
+    /// <exception cref="UsageException">It is missing or empty, or has another form.</exception>
+    public Key KeyOf(ParseResult parsed) => AllKeys.OrKey(parsed, FormOf(parsed).KeyOf("KEY", parsed.GetValue(_key)));
 
     /// <summary>The value, which is read now if it is not in the words.</summary>
     /// <param name="parsed">The call.</param>

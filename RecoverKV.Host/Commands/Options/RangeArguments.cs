@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Options;
 
 namespace RecoverKV.Host.Commands;
 
@@ -24,6 +25,7 @@ internal sealed class RangeArguments
         command.Add(Prefix);
         command.Add(_from);
         command.Add(_to);
+        command.Add(AllKeys.NewOption());
         command.Add(Arguments.Flag("--prefix", "Accepted as in etcdctl. It has no effect: PREFIX is always a prefix."));
     }
 
@@ -39,11 +41,13 @@ internal sealed class RangeArguments
     {
         var from = form.KeyOf("--from", parsed.GetValue(_from));
         var to = form.KeyOf("--to", parsed.GetValue(_to));
-        if (form.KeyOf("PREFIX", prefix) is { } begin)
+        if (prefix is not null || AllKeys.IsGiven(parsed))
         {
+            var begin = AllKeys.OrKey(parsed, form.KeyOf("PREFIX", prefix), isPrefix: true);
             return from is null && to is null
                 ? KeyRange.Prefix(begin)
-                : throw new UsageException("PREFIX cannot be used with --from or --to");
+                : throw new UsageException(
+                    $"{(prefix is null ? AllKeys.Name : "PREFIX")} cannot be used with --from or --to");
         }
 
         if (from is { } first && to is { } end && end < first)

@@ -73,6 +73,7 @@ internal sealed class TableParser(TableDialect dialect) : RecordParser
             cells.Add(cell);
         }
 
+        if (dialect.Quoted) CsvFormulas.Unescape(cells);
         return null;
     }
 

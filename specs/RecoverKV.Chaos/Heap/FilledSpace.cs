@@ -131,7 +131,8 @@ internal sealed class FilledSpace(string name, RecoverKvClient client, HeapPlan 
     public async Task VerifyAsync()
     {
         var found = 0;
-        await foreach (var item in client.ScanAsync(Data, cancellation))
+        // A full space keeps hardly any history.
+        await foreach (var item in client.ScanAsync(new() { Range = Data, AllowMixedRevisions = true }, cancellation))
         {
             var key = uint.Parse(
                 item.Key.Bytes.Span.Slice(Prefix.Length, Digits), NumberStyles.HexNumber, CultureInfo.InvariantCulture);

@@ -75,8 +75,8 @@ internal sealed class HeapClients(string[] contacts, HeapPlan plan, Cancellation
         if (users != plan.Users) throw new InvalidDataException($"{users} of {plan.Users} users exist");
         if (plan.Sessions == 0) return;
         var last = JobValue(plan.Sessions - 1);
-        var right = await client.ScanAsync(KeyRange.Prefix("job/"), cancellation)
-            .CountAsync(item => item.Text == last, cancellation);
+        var jobs = new ScanOptions { Range = KeyRange.Prefix("job/"), AllowMixedRevisions = true };
+        var right = await client.ScanAsync(jobs, cancellation).CountAsync(item => item.Text == last, cancellation);
         if (right != JobKeys) throw new InvalidDataException($"{right} of {JobKeys} keys have the last job's value");
     }
 

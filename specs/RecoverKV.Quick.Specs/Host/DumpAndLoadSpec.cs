@@ -13,6 +13,7 @@ public sealed class DumpAndLoadSpec
     private static readonly string[] Pieces =
     [
         "a", "1", "key", "value", "Title", "sep=", "# ", " ", "\t", "\r", "\n", ",", ";", "=", "\"", "{", "[", "\0",
+        "'", "-", "@", "formula-escaped",
         "\u00EF\u00BB\u00BF", "\u00FF\u00FE", "\u001F\u008B\u0008", "PK\u0003\u0004",
     ];
 
@@ -69,7 +70,7 @@ public sealed class DumpAndLoadSpec
             if (encoder.Write(bytes.GetBytes(key), bytes.GetBytes(value), output) is null) written.Add((key, value));
         }
 
-        var options = new InputOptions(name) { Literal = encoder.NeedsLiteral() };
+        var options = new InputOptions(name) { Literal = encoder.Check() != ReadBack.Exact };
         using var file = new MemoryStream(output.WrittenSpan.ToArray());
         var input = await RecordInput.OpenAsync(
             file, options, 8 << 20, Timeout.InfiniteTimeSpan, CancellationToken.None);

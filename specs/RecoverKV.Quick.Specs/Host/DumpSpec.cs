@@ -47,20 +47,20 @@ public sealed class DumpSpec : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "a\t1\n", "left out 1 key with a lease or TTL")]
-    [InlineData(true, "a\t1\nlock\t\n", "included 1 key with a lease or TTL")]
+    [InlineData(false, "\"1\"}\n", "left out 1 key with a lease or TTL")]
+    [InlineData(true, "\"lease\":7}\n", "included 1 key with a lease or TTL")]
     public async Task Leased_keys_are_left_out_unless_they_are_asked_for(bool include, string output, string note)
     {
         Assert.Equal(
-            0, await DumpCommand.RunAsync(_terminal.Terminal, WithLock(), "-", RecordFormat.All[0], include));
-        Assert.Equal(output, _terminal.Output);
+            0, await DumpCommand.RunAsync(_terminal.Terminal, WithLock(), "-", new NdjsonFormat(), include));
+        Assert.EndsWith(output, _terminal.Output, StringComparison.Ordinal);
         Assert.StartsWith(note, _terminal.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_dump_says_when_it_must_be_loaded_literally()
+    public async Task A_dump_that_load_would_misread_fails_and_names_the_option_that_reads_it()
     {
-        Assert.Equal(0, await DumpAsync("-", "tsv", ("a", "1\r")));
+        Assert.Equal(2, await DumpAsync("-", "tsv", ("a", "1\r")));
         Assert.Equal("a\t1\r\n", _terminal.Output);
         Assert.Contains("`load --literal`", _terminal.Error, StringComparison.Ordinal);
     }
@@ -91,20 +91,29 @@ public sealed class DumpSpec : IDisposable
     }
 
     [LinuxFact]
-    public async Task What_stands_beside_the_file_stays_and_so_does_who_may_read_it()
+    public async Task A_dump_over_a_public_file_is_private_and_what_stands_beside_it_stays()
     {
         if (OperatingSystem.IsWindows()) return;
         var (file, link, other) = (
             Path.Combine(_folder, "dump"), Path.Combine(_folder, "link"), Path.Combine(_folder, "dump.partial"));
         await File.WriteAllTextAsync(file, "old");
         await File.WriteAllTextAsync(other, "another's");
-        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
         File.CreateSymbolicLink(link, "dump");
         Assert.Equal(0, await DumpAsync(link, "tsv", ("a", "1")));
         Assert.Equal("a\t1\n", await File.ReadAllTextAsync(file));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         Assert.Equal("dump", new FileInfo(link).LinkTarget);
         Assert.Equal([file, other, link], Directory.GetFiles(_folder).Order());
+    }
+
+    [LinuxFact]
+    public async Task A_new_dump_is_private()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var file = Path.Combine(_folder, "dump.ndjson");
+        Assert.Equal(0, await DumpAsync(file, "ndjson", ("db/password", "hunter2")));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
     }
 
     /// <summary>Whoever has it open goes on with it, such as a shell whose output it is.</summary>

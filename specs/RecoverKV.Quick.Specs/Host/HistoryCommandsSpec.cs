@@ -22,7 +22,7 @@ public sealed class HistoryCommandsSpec
     [InlineData("revert a/ --revision 6", 1, "", "revision 6 changed no key named a/")]
     [InlineData("revert a/1", 2, "", "exactly one of")]
     [InlineData("revert a/1 --to-time noon", 2, "", "--to-time: expected")]
-    [InlineData("revert  --prefix --to-revision 1", 2, "", "add --yes")]
+    [InlineData("revert  --prefix --to-revision 1", 2, "", "use --all-keys")]
     [InlineData(
         "history a/2 --limit 1 --diff --json", 0,
         "{'revision':6,'time':null,'user':null,'author':'anonymous','cause':'request','created':0,'changed':0,"
@@ -72,7 +72,7 @@ public sealed class HistoryCommandsSpec
         var revert = await CommandRun.OfAsync([.. WordSplitter.Split(hint.TrimEnd().Split(": recoverkv ")[1])]);
 
         Assert.Equal("restored 1, deleted 0, skipped 0\n", revert.Output);
-        Assert.Matches(@"\A([ -~]+\n){7}\z", hint + (await RunAsync("history", "", "--prefix", "--diff")).Output);
+        Assert.Matches(@"\A([ -~]+\n){7}\z", hint + (await RunAsync("history", "--all-keys", "--diff")).Output);
     }
 
     [Fact]

@@ -32,11 +32,12 @@ public sealed class TerminalOutputSpec
     [Theory]
     [InlineData($"get {Key}", "", $"{ShownValue}\n")]
     [InlineData("get k --prefix", "", $"{ShownKey}\n{ShownValue}\n")]
-    [InlineData($"put {Key} new", "", $"old {ShownValue}\n")]
-    [InlineData($"del {Key}", "", $"old {ShownValue}\n")]
+    [InlineData($"put {Key} new --prev-kv", "", $"old {ShownValue}\n")]
+    [InlineData($"del {Key} --prev-kv", "", $"old {ShownValue}\n")]
     [InlineData("scan", "", $"{ShownKey}\t{ShownValue}\n")]
+    [InlineData("del k --prefix --prev-kv", "", $"{ShownKey}\n{ShownValue}\n")]
     [InlineData("scan --keys", "", $"{ShownKey}\n")]
-    [InlineData("dump - --format csv --include-leased", "", $"{ShownKey},\"{ShownValue}\"\n")]
+    [InlineData("scan --format csv", "", $"{ShownKey},\"{ShownValue}\"\n")]
     [InlineData("watch --revision 2 --limit 1", "", $"2 put {ShownKey} {ShownValue}\n")]
     [InlineData("txn", "\nget k --prefix\n\n\n", $"{ShownKey}\n{ShownValue}\n")]
     [InlineData("lease show 7 --keys", "", $"{ShownKey}\n")]
@@ -68,7 +69,7 @@ public sealed class TerminalOutputSpec
         await using var cluster = new FakeCluster();
         await CommandRun.OfAsync(cluster, "put k a\n\tb");
         Assert.Equal("a\n\tb\n", (await CommandRun.OfAsync(cluster, "get k", onTerminal: true)).Output);
-        var put = await CommandRun.OfAsync(cluster, "put k c", onTerminal: true);
+        var put = await CommandRun.OfAsync(cluster, "put k c --prev-kv", onTerminal: true);
         Assert.EndsWith("\nold a\\n\tb\n", put.Output, StringComparison.Ordinal);
     }
 

@@ -27,13 +27,11 @@ public sealed class UndoHintSpec : IAsyncLifetime
     [InlineData("delete b", "b --revision 5")]
     [InlineData("delete a --prefix --json", "a --prefix --revision 5")]
     [InlineData("txn", "a/ --prefix --revision 5", "\nput a/1 x\ndel a/2\ndel absent\n\n\n")]
-    [InlineData("txn", "'' --prefix --revision 5 --yes", "\nput b x\ndel a/ --prefix\n\n\n")]
+    [InlineData("txn", "--all-keys --revision 5", "\nput b x\ndel a/ --prefix\n\n\n")]
     [InlineData(Load, "a/ --prefix --revision 5..7", "a/1\tx\na/3\ty\na/1\tz\n")]
     [InlineData("revert a/ --prefix --to-revision 1", "a/ --prefix --revision 5")]
     public async Task The_printed_command_takes_a_change_back(string line, string revert, string input = "")
     {
-        if (OperatingSystem.IsWindows()) revert = revert.Replace('\'', '"');
-
         var run = await RunAsync(line, input);
 
         Assert.NotEqual(Good, (await RunAsync("scan")).Output);
@@ -104,6 +102,19 @@ public sealed class UndoHintSpec : IAsyncLifetime
     [InlineData("put a/1 x --ttl 1h\nput a/2 x --ttl 1h", "not possible")]
     public async Task The_dry_run_of_a_transaction_knows_which_TTL_can_be_taken_back(string puts, string undo) =>
         Assert.Contains($"  undo     {undo}", (await RunAsync("txn --dry-run", $"\n{puts}\n\n\n")).Output);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_large_delete_names_leases_only_if_a_key_has_one(bool hasLease)
+    {
+        await RunAsync(Load, string.Concat(Enumerable.Range(0, 4200).Select(i => $"big/{i}\tv\n")));
+        if (hasLease) await RunAsync("put big/z v --ttl 1h");
+
+        var run = await RunAsync("delete big/ --prefix");
+
+        Assert.Contains(hasLease ? "except any keys with a lease or TTL)" : "while the history has space)", run.Error);
+    }
 
     [Fact]
     public async Task A_load_says_that_revisions_of_others_lie_in_between()

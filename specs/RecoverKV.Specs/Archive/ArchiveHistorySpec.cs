@@ -86,7 +86,7 @@ public sealed class ArchiveHistorySpec : IDisposable
         await using var cluster = new FakeCluster { Store = Guid.NewGuid() };
 
         var refused = await RevertAsync(cluster, "gone --revision 6");
-        var named = await RevertAsync(cluster, " --prefix --yes --to-revision 8 --cluster ebf3");
+        var named = await RevertAsync(cluster, "--all-keys --yes --to-revision 8 --cluster ebf3");
 
         Assert.Equal((2, 0), (refused.Code, named.Code));
         Assert.Contains("choose one with --cluster", refused.Error);

@@ -90,7 +90,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
     [Theory]
     [InlineData("put --prev-kv a 3\nput --prev-kv d 4\nget a c", "OK\na\n1\n\nOK\n\na\n3\nb\n2\n")]
     [InlineData("del --prev-kv a c\nget --from-key b", "2\na\n1\nb\n2\n\nc\n0\n")]
-    [InlineData("get \"\" --prefix --sort-by VALUE --order DESCEND --keys-only", "b\na\nc\n")]
+    [InlineData("get --all-keys --sort-by VALUE --order DESCEND --keys-only", "b\na\nc\n")]
     [InlineData("put colour #ff # it\n# a comment\nget colour", null)]
     [InlineData("put \"x\\x41\" #ff\n# a comment\nget xA", "OK\n\nxA\n#ff\n")]
     [InlineData("put a {\"a\":1}\nput b it's\nget a c", "OK\n\nOK\n\na\n{\"a\":1}\nb\nit's\n")]

@@ -86,7 +86,7 @@ public sealed class UpSpec : IDisposable
     {
         Assert.Equal(0, (await up.RunAsync(["put", "a key", ""])).Code);
         Assert.Equal((0, "\n", ""), await up.RunAsync(["get", "a key"]));
-        var (code, output, _) = await up.RunAsync(["put", "a key", "@home"]);
+        var (code, output, _) = await up.RunAsync(["put", "a key", "@home", "--prev-kv"]);
         Assert.Equal(0, code);
         Assert.Matches("^uid [0-9]+\nold \n$", output);
         var uid = output.Split(' ', '\n')[1];
@@ -118,7 +118,8 @@ public sealed class UpSpec : IDisposable
         Assert.Equal((0, "00ff\n", ""), await up.RunAsync(["get", "--hex", "FFFE"]));
         Assert.Equal(1, (await up.RunAsync(["cas", "--hex", "fffe", "01", "--absent"])).Code);
         Assert.EndsWith(
-            "\nold 00ff\n", (await up.RunAsync(["delete", "--hex", "fffe"])).Output, StringComparison.Ordinal);
+            "\nold 00ff\n", (await up.RunAsync(["delete", "--hex", "fffe", "--prev-kv"])).Output,
+            StringComparison.Ordinal);
         Assert.Equal(0, (await up.RunAsync(["put", "from input", "-"], "two\nlines\n")).Code);
         Assert.Equal((0, "two\nlines\n\n", ""), await up.RunAsync(["get", "from input"]));
         Assert.Equal(2, (await up.RunAsync(["put", "from file", "--file", "/no/such/file"])).Code);
