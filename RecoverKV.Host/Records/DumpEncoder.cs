@@ -49,8 +49,9 @@ internal sealed class DumpEncoder(RecordFormat format, string fileName)
         if (format is TsvFormat && _valueEndsWithCr || TextFile.WideEncoding(bytes.Span) is not null)
             return ReadBack.Changed;
         var sample = new Sample(bytes, IsComplete: bytes.Length < Sample.MaxBytes);
-        var unnamed = Check(sample, null);
-        return unnamed == ReadBack.Changed || !NeedsFormat ? unnamed : Check(sample, format.Name);
+        var (unnamed, named) = (Check(sample, null), Check(sample, format.Name));
+        if (unnamed == ReadBack.Changed || named == ReadBack.Changed) return ReadBack.Changed;
+        return NeedsFormat ? named : unnamed;
     }
 
     /// <summary>Tells the user if <c>load</c> needs an option.</summary>

@@ -81,8 +81,8 @@ internal static class Arguments
         + "transaction.");
 
     /// <summary>Whether a write prints what it has replaced.</summary>
-    public static Option<bool> Previous() => Flag(
-        "--previous", "Also print the previous value, which needs read permission. etcdctl's --prev-kv works too.");
+    public static Option<bool> Previous() =>
+        Flag("--previous", "Also print the previous value, which needs read permission.");
 
     /// <summary>Whether reads may be old.</summary>
     public static Option<bool> Stale() => Flag(

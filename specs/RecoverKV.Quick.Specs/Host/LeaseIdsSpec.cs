@@ -36,7 +36,7 @@ public sealed class LeaseIdsSpec
 
         Assert.Equal(0, txn.Code);
         Assert.Matches(@"\A16\s.*\na\nb\n\z", shown.Output);
-        Assert.Equal("c\t1\n", (await CommandRun.OfAsync(cluster, "scan")).Output);
+        Assert.Equal("c\t1\n", (await CommandRun.OfAsync(cluster, "scan --include-leased")).Output);
     }
 
     [Theory]

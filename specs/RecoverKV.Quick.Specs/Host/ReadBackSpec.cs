@@ -35,11 +35,14 @@ public sealed class ReadBackSpec : IAsyncLifetime
         {
             await PutAsync(key, value);
             await PutAsync("\uFFFD", "last");
-            var written = await CommandRun.OfAsync(_source, export);
+            // Unlike a CommandRun, it keeps carriage returns.
+            using var written = new TestTerminal();
+            var code = await TestedCli.RunAsync(
+                [.. export.Split(' '), "-c", _source.ContactPoints[0]], written.Terminal);
             var load = await CommandRun.OfAsync(_target, $"load - --format {format}", written.Output);
 
-            if (format != "tsv") Assert.Equal((key, 0, 0), (key, written.Code, load.Code));
-            if ((written.Code, load.Code) == (0, 0)) Assert.Equal(await KeysAsync(_source), await KeysAsync(_target));
+            if (format != "tsv") Assert.Equal((key, 0, 0), (key, code, load.Code));
+            if ((code, load.Code) == (0, 0)) Assert.Equal(await KeysAsync(_source), await KeysAsync(_target));
             foreach (var cluster in new[] { _source, _target }) await CommandRun.OfAsync(cluster, "delete --all-keys");
         }
     }
