@@ -41,7 +41,9 @@ public sealed class ReadBackSpec : IAsyncLifetime
                 [.. export.Split(' '), "-c", _source.ContactPoints[0]], written.Terminal);
             var load = await CommandRun.OfAsync(_target, $"load - --format {format}", written.Output);
 
-            if (format != "tsv") Assert.Equal((key, 0, 0), (key, code, load.Code));
+            // The row "sep=," is how a spreadsheet declares its delimiter.
+            var expected = (format, key) is ("csv", "sep=") ? 2 : 0;
+            if (format != "tsv") Assert.Equal((key, expected, 0), (key, code, load.Code));
             if ((code, load.Code) == (0, 0)) Assert.Equal(await KeysAsync(_source), await KeysAsync(_target));
             foreach (var cluster in new[] { _source, _target }) await CommandRun.OfAsync(cluster, "delete --all-keys");
         }

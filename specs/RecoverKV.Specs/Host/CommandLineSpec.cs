@@ -152,7 +152,7 @@ public sealed class CommandLineSpec
     [InlineData("limits ''", "show raise")]
     [InlineData("member delete n1 --d", "--dry-run")]
     [InlineData("get k --re", "--revision")]
-    [InlineData("del k --pre", "--prefix")]
+    [InlineData("del k --pre", "--prefix --previous")]
     [InlineData("bench mixed --distribution ''", "uniform zipf")]
     [InlineData("watch --format = n", "ndjson")]
     [InlineData("completion ''", "bash zsh")]
