@@ -78,16 +78,22 @@ internal static class KeyList
         one.IsAtOrAboveFrom(other.From.Span) ? other.From : one.From,
         other.To is { } end && one.IsBelowTo(end.Span) ? other.To : one.To);
 
-    private static Key? GroupOf(Key key, Key prefix) =>
-        key.Bytes.Span[prefix.Length..].IndexOf((byte)'/') is >= 0 and var slash
-            ? new Key(key.Bytes[..(prefix.Length + slash + 1)])
-            : default(Key?);
+    private static Key? GroupOf(Key key, Key prefix)
+    {
+        for (var length = prefix.Length + 1; length <= key.Length; length++)
+            if (IsGroup(key.Bytes.Span[..length])) return new Key(key.Bytes[..length]);
+        return null;
+    }
+
+    private static bool IsGroup(ReadOnlySpan<byte> start) =>
+        start is [.., (byte)'/'] and not [.., KeyText.Mark, _];
 
     private static Entry EntryOf(KeyValue item, Key? group, Key prefix)
     {
         var key = (group ?? item.Key).Bytes.Span;
         // A name starts after the prefix's last slash, so that it is never cut within a word or a character.
-        var start = prefix.Bytes.Span.LastIndexOf((byte)'/') + 1;
+        var start = prefix.Length;
+        while (start > 0 && !IsGroup(key[..start])) start--;
         var (text, name) = (KeyText.Of(key), KeyText.Of(start < key.Length ? key[start..] : key));
         return group is null ? new(text, name, false, item.Version, item.ModRevision) : new(text, name, true);
     }

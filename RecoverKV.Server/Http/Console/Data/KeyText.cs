@@ -7,10 +7,13 @@ namespace RecoverKV.Server.Http.WebConsole;
 
 /// <summary>
 /// Keys as the page shows them and as users type them: text with the escapes of <see cref="ControlCharacters"/>, and
-/// with backslashes doubled, so that no two keys have the same text.
+/// with backslashes doubled, so that no two keys have the same text. A slash within a setting's name is <c>\/</c>.
 /// </summary>
 internal static partial class KeyText
 {
+    /// <summary>In settings, this byte is a null value, and marks a slash that belongs to a name.</summary>
+    public const byte Mark = 0xFF;
+
     /// <summary>The text of a key, or of a part of a key or a value.</summary>
     public static string Of(ReadOnlySpan<byte> bytes)
     {
@@ -18,7 +21,8 @@ internal static partial class KeyText
         foreach (var part in bytes.Split((byte)'\\'))
         {
             if (part.Start.Value > 0) text.Append(@"\\");
-            text.Append(Encoding.UTF8.GetString(ControlCharacters.Escape(bytes[part], keepLayout: false)));
+            var escaped = Encoding.UTF8.GetString(ControlCharacters.Escape(bytes[part], keepLayout: false));
+            text.Append(escaped.Replace(@"\xff/", @"\/", StringComparison.Ordinal));
         }
 
         return text.ToString();
@@ -43,6 +47,7 @@ internal static partial class KeyText
     private static byte[] Unescape(string escape) => escape switch
     {
         @"\\" => [(byte)'\\'],
+        @"\/" => [Mark, (byte)'/'],
         @"\n" => [(byte)'\n'],
         @"\r" => [(byte)'\r'],
         @"\t" => [(byte)'\t'],
@@ -51,7 +56,7 @@ internal static partial class KeyText
             int.Parse(escape[2..], NumberStyles.HexNumber, CultureInfo.InvariantCulture), out var rune) =>
             Encoding.UTF8.GetBytes(rune.ToString()),
         _ => throw new InvalidRequestException(
-            $"""Invalid escape "{escape}": expected \\, \n, \r, \t, \xHH or \uHHHH."""),
+            $"""Invalid escape "{escape}": expected \\, \/, \n, \r, \t, \xHH or \uHHHH."""),
     };
 
     [GeneratedRegex(@"(\\(?:x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|.?))")]

@@ -2,7 +2,8 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
-/// <summary>Compares the values that a key had at two revisions. An absent key counts as an empty value.</summary>
+/// <summary>Compares the values that a key had at two revisions. An absent key and a null setting count as an
+/// empty value.</summary>
 internal static class KeyVersions
 {
     /// <summary>The characters that are sent of a line.</summary>
@@ -23,7 +24,7 @@ internal static class KeyVersions
     public sealed record Difference(
         Side? From, Side? To, bool IsSame, IReadOnlyList<DiffLine>? Lines, bool IsCut, bool IsByField);
 
-    public sealed record Side(int Size, bool IsLeased);
+    public sealed record Side(int Size, bool IsLeased, bool IsNull);
 
     public static async Task<Difference> CompareAsync(
         RecoverKvClient client, Compare request, CancellationToken cancellation)
@@ -38,15 +39,15 @@ internal static class KeyVersions
         var shown = lines?.Take(MaxLines)
             .Select(line => line with { Text = Shortened(line.Text) })
             .TakeWhile(line => (length += line.Text.Length) <= MaxLength).ToList();
-        return new Difference(
-            from, to, before.Span.SequenceEqual(after.Span), shown, IsCut: shown?.SequenceEqual(lines!) == false,
-            isByField);
+        var isSame = before.Span.SequenceEqual(after.Span) && from is { IsNull: true } == to is { IsNull: true };
+        return new Difference(from, to, isSame, shown, IsCut: shown?.SequenceEqual(lines!) == false, isByField);
 
         async Task<(Side?, ReadOnlyMemory<byte>)> ReadAsync(long revision)
         {
-            return await SingleKey.VersionAsync(client, range, KeyHistory.Checked(revision), cancellation) is { } item
-                ? (new Side(item.Value.Length, item.Lease != 0), item.Value)
-                : default;
+            if (await SingleKey.VersionAsync(client, range, KeyHistory.Checked(revision), cancellation) is not { } item)
+                return default;
+            var isNull = item.Value.Span is [KeyText.Mark];
+            return (new Side(item.Value.Length, item.Lease != 0, isNull), isNull ? default : item.Value);
         }
     }
 

@@ -4,7 +4,7 @@ import { latestOnly } from "./api.js";
 import { button, byId, html, update } from "./dom.js";
 import { bytes } from "./format.js";
 import { keyLink } from "./route.js";
-import { textPieces } from "./value.js";
+import { nullLabel, textPieces } from "./value.js";
 
 const call = latestOnly();
 
@@ -65,5 +65,7 @@ function difference({ from, to, isSame, lines, isCut, isByField }) {
     html({ removed: "del", added: "ins" }[kind] ?? "div", { class: `data ${kind}` }, [...textPieces(text)].join(""));
   return [isByField && html("div", { class: "data skipped" }, "JSON, compared by its fields"),
     isCut && note("The difference is too long to show in full. Open a value to download it."),
-    ...lines.map(line)];
+    from?.isNull && html("del", { class: "data null" }, nullLabel),
+    ...lines.map(line),
+    to?.isNull && html("ins", { class: "data null" }, nullLabel)];
 }

@@ -81,7 +81,7 @@ export function withVisibleEnds(text) {
 /** Shows text that the node has escaped, such as a key, with its escapes highlighted. */
 export function escaped(text, maxLength = 300) {
   const shown = withVisibleEnds(text);
-  const parts = shown.slice(0, maxLength).split(/((?:\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\\])+)/);
+  const parts = shown.slice(0, maxLength).split(/((?:\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\\/])+)/);
   const nodes = parts.map((part, i) => (i % 2 ? html("span", { class: "escape" }, part) : part));
   return html("span", { class: "data" }, nodes, shown.length > maxLength && "…");
 }

@@ -2,18 +2,23 @@
 
 import { call, Unreachable } from "./api.js";
 import { byId, escaped, update, withVisibleEnds } from "./dom.js";
-import { editableText, fromHex, lineEndsOf, toBase64, toHex, withLineEnds } from "./value.js";
+import { editableText, fromHex, isNull, lineEndsOf, toBase64, toHex, withLineEnds } from "./value.js";
 
-const [keyInput, valueInput, hexInput] = ["put-key", "put-value", "put-hex"].map(byId);
+const [keyInput, valueInput, hexInput, nullInput] = ["put-key", "put-value", "put-hex", "put-null"].map(byId);
 
 // The text that was put into the field, with its own line ends.
 let original = "";
 
-const enteredValue = isHex =>
-  (isHex ? fromHex(valueInput.value) : new TextEncoder().encode(withLineEnds(valueInput.value, original)));
+const enteredValue = isHex => (nullInput.checked ? Uint8Array.of(0xff)
+  : isHex ? fromHex(valueInput.value) : new TextEncoder().encode(withLineEnds(valueInput.value, original)));
 
-function setText(text) {
+const textOf = value => (isNull(value) ? "" : editableText(value));
+
+function setValue(value) {
+  const text = hexInput.checked ? toHex(value) : textOf(value);
+  if (text === null) throw new Error("This value has bytes that cannot be edited as text.");
   const lineEnds = lineEndsOf(text);
+  nullInput.checked = isNull(value);
   valueInput.value = original = text;
   byId("put-line-ends").hidden = !lineEnds;
   update(byId("put-line-ends"), lineEnds === "CRLF" ? "Lines end with CRLF." : "Each line keeps its end, CRLF or LF.");
@@ -22,12 +27,11 @@ function setText(text) {
 /** Edits an item, or creates a key if the item has no revision. `onChange` gets the key. */
 export function editKey({ key, value = new Uint8Array(), modRevision = "0" }, onChange) {
   const isNew = modRevision === "0";
-  const text = editableText(value);
   byId("put-title").textContent = isNew ? "New key" : "Edit value";
   keyInput.value = isNew ? key : withVisibleEnds(key);
   keyInput.readOnly = !isNew;
-  hexInput.checked = text === null;
-  setText(text ?? toHex(value));
+  hexInput.checked = textOf(value) === null;
+  setValue(value);
   open(byId("put-dialog"), async () => {
     const entered = enteredValue(hexInput.checked);
     const request = { key: isNew ? keyInput.value.toWellFormed() : key, value: toBase64(entered), modRevision };
@@ -69,13 +73,14 @@ function open(dialog, submit) {
   dialog.showModal();
 }
 
+valueInput.addEventListener("input", () => (nullInput.checked = false));
+
+nullInput.addEventListener("change", () => setValue(nullInput.checked ? Uint8Array.of(0xff) : new Uint8Array()));
+
 hexInput.addEventListener("change", () => {
   const error = byId("put-dialog").querySelector(".error");
   try {
-    const value = enteredValue(!hexInput.checked);
-    const converted = hexInput.checked ? toHex(value) : editableText(value);
-    if (converted === null) throw new Error("This value has bytes that cannot be edited as text.");
-    setText(converted);
+    setValue(enteredValue(!hexInput.checked));
     update(error);
   } catch (failure) {
     hexInput.checked = !hexInput.checked;

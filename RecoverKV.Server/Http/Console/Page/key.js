@@ -5,7 +5,7 @@ import { button, byId, escaped, fact, html, setAttributes } from "./dom.js";
 import { deleteKey, editKey } from "./edit.js";
 import { bytes, integer, wholeDuration } from "./format.js";
 import { link } from "./route.js";
-import { fromBase64, renderings } from "./value.js";
+import { fromBase64, isNull, renderings } from "./value.js";
 
 const call = latestOnly();
 const panel = byId("key");
@@ -80,6 +80,7 @@ function valueView(value, { formats, preferred }, earlier) {
   function choose(name) {
     for (const choice of choices) setAttributes(choice, { "aria-pressed": String(choice.textContent === name) });
     text.className = `data ${name.toLowerCase()}`;
+    text.classList.toggle("null", name === "Text" && isNull(value));
     text.replaceChildren();
     rest = formats[name]();
     showMore();

@@ -6,7 +6,7 @@ import { editKey } from "./edit.js";
 import { count, integer } from "./format.js";
 import { showKey } from "./key.js";
 import { Pager } from "./pager.js";
-import { keyLink, link } from "./route.js";
+import { keyLink, link, partsOf } from "./route.js";
 
 const call = latestOnly();
 const pager = new Pager(byId("keys-previous"), byId("keys-next"), load);
@@ -70,7 +70,7 @@ async function load() {
 
 function showPath() {
   let path = "";
-  const parts = (prefix.match(/[^/]*\/|[^/]+/g) ?? []).slice(0, 32);
+  const parts = partsOf(prefix).slice(0, 32);
   update(byId("keys-path"),
     html("a", { href: link("keys") }, "All keys"),
     parts.map(part => html("a", { href: link("keys", { prefix: path += part }) }, escaped(part))));

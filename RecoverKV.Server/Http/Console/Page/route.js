@@ -10,9 +10,12 @@ export function link(view, parameters = {}) {
   return query.size ? `#${view}?${query.toString().replaceAll("%2F", "/")}` : `#${view}`;
 }
 
+/** The parts of a key or a prefix, each with the slash that ends it. An escaped slash belongs to a name. */
+export const partsOf = text => text.match(/(?:\\.?|[^\\/])+\/?|\//g) ?? [];
+
 /** The link that shows a key among its siblings, now or as of a revision. */
 export const keyLink = (key, revision) =>
-  link("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key, revision });
+  link("keys", { prefix: partsOf(`${key}.`).slice(0, -1).join(""), key, revision });
 
 const named = location.pathname.match(/\/spaces\/([a-z0-9-]+)\/$/i)?.[1];
 

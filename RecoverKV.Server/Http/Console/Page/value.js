@@ -14,6 +14,11 @@ export function fromBase64(text) {
 
 export const toBase64 = bytes => btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(""));
 
+/** A null setting is the single byte 0xFF, which no UTF-8 text has. */
+export const isNull = bytes => bytes.length === 1 && bytes[0] === 0xff;
+
+export const nullLabel = "null (the byte 0xFF)";
+
 export const toHex = bytes => Array.from(bytes, byte => hexOf(byte)).join(" ");
 
 export function fromHex(text) {
@@ -62,7 +67,7 @@ export function withLineEnds(edited, original) {
 
 /** For each format, a function that yields the value piece by piece; null if the format does not apply. */
 export function renderings(bytes) {
-  const text = textOf(bytes);
+  const text = isNull(bytes) ? nullLabel : textOf(bytes);
   const isJson = text !== null && parsesAsJson(text);
   const lineEnds = lineEndsOf(text);
   const formats = {

@@ -4,6 +4,7 @@ import { sleep, stream, Unavailable } from "./api.js";
 import { badge, byId, escaped, html, update } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { keyLink } from "./route.js";
+import { nullLabel } from "./value.js";
 
 const maxRows = 500;
 const [prefixInput, stopButton, rows] = ["watch-prefix", "watch-stop", "changes"].map(byId);
@@ -72,6 +73,7 @@ function row({ revision, isDelete, key, isKeyCut, value, isValueCut, size }) {
 }
 
 function preview(value, isCut, size) {
+  if (value === "\\xff") return html("span", { class: "null" }, nullLabel);
   const isBinary = value.replaceAll("\\\\", "").includes("\\x");
   if (isBinary) return html("span", { class: "muted" }, `${bytes(size)} of binary data`);
   return isCut ? [html("span", { class: "muted" }, `${bytes(size)}: `), escaped(value), "…"] : escaped(value);
