@@ -31,6 +31,26 @@ export function setToken(value) {
   else storage("sessionStorage")?.removeItem(tokenKey);
 }
 
+// Reloading removes the user's data from the page.
+function dropLogins() {
+  for (const key of Object.keys(storage("sessionStorage") ?? {})) {
+    if (/^(spaces\/.+\/)?token$/.test(key)) sessionStorage.removeItem(key);
+  }
+  location.reload();
+}
+
+const otherTabs = new BroadcastChannel("recoverkv-log-out");
+otherTabs.addEventListener("message", dropLogins);
+
+/** Ends the logins to all key spaces, in all tabs. */
+export function logOut() {
+  otherTabs.postMessage(null);
+  dropLogins();
+}
+
+// Back can revive a page with the token and the data that it had before a logout.
+addEventListener("pageshow", event => event.persisted && token && location.reload());
+
 async function post(operation, request, signal) {
   // A page that only shows the cluster does not keep a login alive.
   const sent = operation !== "cluster" && token;

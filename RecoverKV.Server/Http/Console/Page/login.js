@@ -1,6 +1,6 @@
 // Who the page acts as: the login form, the name in the header, and the ranges that the user may read.
 
-import { call, refusals, setToken, sleep } from "./api.js";
+import { call, logOut, refusals, setToken, sleep } from "./api.js";
 import { byId, escaped, html, update } from "./dom.js";
 import { keyLink, link } from "./route.js";
 
@@ -106,11 +106,7 @@ byId("log-in").addEventListener("click", () => {
 
 byId("login-cancel").addEventListener("click", () => show(session));
 
-// Reloading removes the user's data from the page.
-byId("log-out").addEventListener("click", () => {
-  setToken(null);
-  location.reload();
-});
+byId("log-out").addEventListener("click", logOut);
 
 // The login has ended, or the user's permissions may have changed.
 refusals.addEventListener("refused", reload);
