@@ -7,7 +7,7 @@ namespace RecoverKV.Server.Http.WebConsole;
 /// <summary>
 /// One page of the keys under a prefix, without their values. Keys that continue with the same text up to a slash can
 /// be listed as one group, like a directory. The listing then skips to the end of the group, so a page costs at most
-/// one read per row, however many keys there are.
+/// one read per row, however many keys there are. All reads of a page are at one revision.
 /// </summary>
 internal static class KeyList
 {
@@ -39,7 +39,7 @@ internal static class KeyList
         var ranges = new Queue<KeyRange>(
             readable?.Ranges.Any(range => !Common(range, rest).IsEmpty) == true ? readable.Ranges : [rest]);
         var entries = new List<Entry>();
-        var bytes = 0;
+        var (bytes, revision) = (0, 0L);
         while (ranges.TryPeek(out var range))
         {
             var part = Common(range, rest);
@@ -49,8 +49,10 @@ internal static class KeyList
                 continue;
             }
 
-            var query = new RangeQuery { Range = part, Limit = Rows + 1 - entries.Count, KeysOnly = true };
+            var limit = Rows + 1 - entries.Count;
+            var query = new RangeQuery { Range = part, Limit = limit, KeysOnly = true, Revision = revision };
             var read = await client.RangePageAsync(query, ReadConsistency.Linearizable, MaxBytes, cancellation);
+            if (revision == 0) revision = read.Revision;
             foreach (var item in read.Items)
             {
                 if (!rest.Contains(item.Key)) continue;

@@ -1,4 +1,4 @@
-// One page of the leases, and the locks and elections in which they take part.
+// One page of the leases, and the locks and elections.
 
 import { latestOnly, Unavailable } from "./api.js";
 import { bar, byId, emptyRow, escaped, html, update } from "./dom.js";
@@ -27,15 +27,16 @@ export async function openLeases() {
 }
 
 export function resetLeases() {
-  for (const id of ["locks", "leases", "leases-status"]) update(byId(id));
+  for (const id of ["locks", "locks-note", "leases", "leases-status"]) update(byId(id));
 }
 
-function show({ leases, locks, total, next }) {
+function show({ leases, locks, hasAllLocks, total, next }) {
   if (leases.length === 0 && next === null && pager.stepBack()) return;
   const isPartial = leases.length < total;
   update(byId("leases-error"));
-  update(byId("locks-note"), isPartial && "of the leases on this page");
-  update(byId("locks"), locks.length ? locks.map(lockRow) : emptyRow(4, "No locks or elections."));
+  update(byId("locks-note"), !hasAllLocks && "There may be more. The search starts at this page of the leases.");
+  update(byId("locks"), locks.length ? locks.map(lockRow)
+    : emptyRow(4, hasAllLocks ? "No locks or elections." : "None found among the leases that were searched."));
   update(byId("leases"), leases.length ? leases.map(leaseRow) : emptyRow(4, "No leases."));
   update(byId("leases-status"), isPartial && `Page ${pager.number} of `, count(total, "lease"));
   pager.setNext(next);
