@@ -117,9 +117,11 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Session => SessionAsync(http, ended),
         ConsoleOperation.Login => LoginAsync(http, ended),
         ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(
-            http, (client, list, who, end) => KeyList.ReadAsync(client, list, _logins.Readable(who), end), ended),
+            http, async (client, list, who, end) => await KeyList.ReadAsync(client, list, _logins.Readable(who), end)
+                with { MayWrite = MayWrite(who, list.Prefix, null) }, ended),
         ConsoleOperation.Get => CallAsync<SingleKey.Get, SingleKey.Found>(
-            http, (client, get, _, end) => SingleKey.GetAsync(client, get, end), ended),
+            http, async (client, get, who, end) => await SingleKey.GetAsync(client, get, end)
+                with { MayWrite = MayWrite(who, "", get.Key) }, ended),
         ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(
             http, (client, list, who, end) => LeaseList.ReadAsync(client, list, _logins.Readable(who), end), ended),
         ConsoleOperation.Users => CallAsync<AccessList.Request, AccessList.Page<AccessList.UserRow>>(
@@ -132,8 +134,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
             http, (client, _, _, end) => client.ListSpacesAsync(end), ended, maxBytes: 1024),
         ConsoleOperation.Watch => WatchAsync(http, ended),
         ConsoleOperation.History => CallAsync<KeyHistory.ListRevisions, KeyHistory.Revisions>(
-            http, (client, list, _, end) => KeyHistory.RevisionsAsync(client, list, end), ended,
-            workBytes: KeyHistory.Memory),
+            http, async (client, list, who, end) => await KeyHistory.RevisionsAsync(client, list, end)
+                with { MayWrite = MayWrite(who, list.Prefix, list.Key) }, ended, workBytes: KeyHistory.Memory),
         ConsoleOperation.Changes => CallAsync<KeyHistory.ListChanges, KeyHistory.Changes>(
             http, (client, list, _, end) => KeyHistory.ChangesAsync(client, list, end), ended,
             workBytes: KeyHistory.Memory),
@@ -158,6 +160,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     public static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
         .Cast<ConsoleOperation?>().FirstOrDefault(it => JsonNamingPolicy.CamelCase.ConvertName($"{it}") == name);
+
+    private bool MayWrite(Principal principal, string prefix, string? key) =>
+        _logins.MayWrite(principal, KeyHistory.RangeOf(prefix, key));
 
     private async Task ClusterAsync(HttpContext http, CancellationToken ended)
     {

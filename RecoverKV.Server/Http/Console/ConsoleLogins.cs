@@ -63,6 +63,12 @@ internal sealed class ConsoleLogins(NodeStore node)
             ? readable
             : null;
 
+    /// <summary>Whether a principal may write any key of a range, as far as this node knows. It only decides which
+    /// buttons the page offers, and each write is still checked.</summary>
+    public bool MayWrite(Principal principal, KeyRange range) =>
+        node.Current?.Access.State is not { IsEnabled: true } state
+        || (state.RightsOf(principal) is { } rights && KeyList.Overlaps(rights.Writable, range));
+
     /// <summary>The user of a principal that may see only itself and its own roles, as far as this node knows; else
     /// null. It only narrows a listing, and each read is still checked.</summary>
     public UserEntry? LimitedUser(Principal principal) =>

@@ -23,7 +23,8 @@ internal static class KeyHistory
     public sealed record ListRevisions(string Prefix = "", string? Key = null, long Before = 0);
 
     public sealed record Revisions(
-        IReadOnlyList<RevisionRow> Entries, long? Next, long Revision, long OldestRevision, DateTimeOffset? OldestTime);
+        IReadOnlyList<RevisionRow> Entries, long? Next, long Revision, long OldestRevision, DateTimeOffset? OldestTime,
+        bool MayWrite = false);
 
     public sealed record RevisionRow(
         long Revision, DateTimeOffset? Time, string? User, ChangeAuthor Author, ChangeCause Cause, long Created,

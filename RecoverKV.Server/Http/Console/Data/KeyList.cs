@@ -24,7 +24,8 @@ internal static class KeyList
 
     /// <param name="Entries">The rows, in key order.</param>
     /// <param name="Next">The first key of the next page; null on the last page.</param>
-    public sealed record Page(IReadOnlyList<Entry> Entries, string? Next);
+    /// <param name="MayWrite">Whether the user may write any key under the prefix.</param>
+    public sealed record Page(IReadOnlyList<Entry> Entries, string? Next, bool MayWrite = false);
 
     /// <summary>A key, or the prefix of a group. Its name is the part after the listed prefix.</summary>
     public sealed record Entry(string Key, string Name, bool IsGroup, long Version = 0, long ModRevision = 0);
@@ -36,8 +37,7 @@ internal static class KeyList
         var (prefix, from) = (KeyText.Parse(request.Prefix), KeyText.Parse(request.From));
         var rest = KeyRange.OfBounds((from > prefix ? from : prefix).Bytes, KeyRange.Prefix(prefix).To);
         // If nothing is readable, the cluster's refusal says so.
-        var ranges = new Queue<KeyRange>(
-            readable?.Ranges.Any(range => !Common(range, rest).IsEmpty) == true ? readable.Ranges : [rest]);
+        var ranges = new Queue<KeyRange>(readable is not null && Overlaps(readable, rest) ? readable.Ranges : [rest]);
         var entries = new List<Entry>();
         var (bytes, revision) = (0, 0L);
         while (ranges.TryPeek(out var range))
@@ -75,6 +75,8 @@ internal static class KeyList
 
         return new Page(entries, null);
     }
+
+    public static bool Overlaps(RangeSet set, KeyRange range) => set.Ranges.Any(own => !Common(own, range).IsEmpty);
 
     private static KeyRange Common(KeyRange one, KeyRange other) => KeyRange.OfBounds(
         one.IsAtOrAboveFrom(other.From.Span) ? other.From : one.From,

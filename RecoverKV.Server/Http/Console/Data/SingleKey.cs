@@ -16,7 +16,7 @@ internal static class SingleKey
     public sealed record Delete(string Key, long ModRevision);
 
     /// <summary>The item is null if the key is absent, or if the revision has been compacted.</summary>
-    public sealed record Found(Item? Item, bool IsCompacted = false);
+    public sealed record Found(Item? Item, bool IsCompacted = false, bool MayWrite = false);
 
     /// <summary>A version of a key. The time that its lease has left is in milliseconds. It is hidden from a user who
     /// may not read all keys of the lease.</summary>

@@ -72,6 +72,7 @@ async function load() {
   update(byId("history-status"), `Page ${pager.number}, ${count(page.entries.length, "revision")}`);
   byId("history-split").hidden = false;
   byId("revision").hidden = !entry;
+  byId("revision").classList.toggle("read-only", !page.mayWrite);
   if (entry) showRevision(page.entries, isOther);
 }
 

@@ -29,7 +29,7 @@ export async function showKey(key, onChange, revision) {
   const item = { ...result.item, key, value: fromBase64(result.item.value) };
   const earlier = item.version !== "1"
     && button("Earlier version", () => showKey(key, onChange, String(BigInt(item.modRevision) - 1n)));
-  const actions = latest || [
+  const actions = latest || result.mayWrite && [
     button("Edit", () => editKey(item, onChange), { class: "edit-only" }),
     button("Delete", () => deleteKey(item, onChange), { class: "edit-only" }),
   ];

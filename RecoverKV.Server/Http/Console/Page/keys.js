@@ -32,6 +32,7 @@ export function openKeys(parameters) {
 /** Removes what a previous user saw. */
 export function resetKeys() {
   pager.reset();
+  byId("key-new").hidden = true;
   update(rows);
   showKey();
 }
@@ -48,10 +49,12 @@ async function load() {
   } catch (error) {
     update(byId("keys-error"), error.message);
     update(byId("keys-status"));
+    byId("key-new").hidden = true;
     update(rows);
     return;
   }
   if (page.entries.length === 0 && pager.stepBack()) return load();
+  byId("key-new").hidden = !page.mayWrite;
   const hadFocus = rows.contains(document.activeElement);
   update(byId("keys-error"));
   update(rows, page.entries.length ? page.entries.map(row) : emptyRow(3, prefix ? "No such keys." : "No keys yet."));

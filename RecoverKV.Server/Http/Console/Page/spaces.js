@@ -33,6 +33,7 @@ function row(info) {
       state === "ready" && info.isFull ? "" : badge(isOrphaned ? "orphaned" : state, tones[state]),
       info.isFull ? badge("full", "warning") : "",
       state === "moving" && missingReplicas > 0 ? badge("degraded", "warning") : "",
+      hasFigures && !info.isAuthEnabled ? badge("no authentication", "warning") : "",
       info.isArchiveBehind ? badge("archive behind", "bad") : ""),
     html("td", {}, replicas.map(({ node, problem }) => (problem ? `${node} (${problem})` : node)).join(", ")),
     ...figures.map(text => html("td", { class: "number" }, text)));
