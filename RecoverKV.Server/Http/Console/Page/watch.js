@@ -3,7 +3,7 @@
 import { sleep, stream, Unavailable } from "./api.js";
 import { badge, byId, escaped, html, update } from "./dom.js";
 import { bytes, count } from "./format.js";
-import { keyLink } from "./route.js";
+import { keyLink, link } from "./route.js";
 import { nullLabel } from "./value.js";
 
 const maxRows = 500;
@@ -11,11 +11,13 @@ const [prefixInput, stopButton, rows] = ["watch-prefix", "watch-stop", "changes"
 
 let running = null;
 
-export function openWatch({ prefix }) {
-  if (prefix !== undefined) prefixInput.value = prefix;
+export function openWatch({ prefix = "" }) {
+  if (prefix === prefixInput.value) return;
+  resetWatch();
+  prefixInput.value = prefix;
 }
 
-/** Ends the watch of a previous user, and removes what it showed. */
+/** Ends the watch of a previous user or prefix, and removes what it showed. */
 export function resetWatch() {
   if (running) stop();
   update(byId("watch-error"));
@@ -87,8 +89,13 @@ byId("watch-form").addEventListener("submit", event => {
   update(byId("watch-error"));
   update(rows);
   setStatus("WAITING", "warning", "Starting…");
-  watch(prefixInput.value.toWellFormed(), running.signal);
+  const prefix = prefixInput.value = prefixInput.value.toWellFormed();
+  location.hash = link("watch", { prefix });
+  watch(prefix, running.signal);
 });
+
+// A watch runs only on the prefix that the field shows.
+prefixInput.addEventListener("input", () => running && stop());
 
 stopButton.addEventListener("click", stop);
 byId("watch-clear").addEventListener("click", () => update(rows));
