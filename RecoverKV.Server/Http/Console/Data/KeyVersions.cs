@@ -34,7 +34,7 @@ internal static class KeyVersions
         var fields = JsonFields.Of(before) is { } a && JsonFields.Of(after) is { } b ? TextDiff.Of(a, b) : null;
         // Values with equal fields can still differ in their layout.
         var isByField = fields is [_, ..];
-        var lines = isByField ? fields : TextDiff.Of(before.Span, after.Span);
+        var lines = (isByField ? fields : TextDiff.Of(before.Span, after.Span)) is { } all ? DiffExcerpt.Of(all) : null;
         var length = 0;
         var shown = lines?.Take(MaxLines)
             .Select(line => line with { Text = Shortened(line.Text) })
