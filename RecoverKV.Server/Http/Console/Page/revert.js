@@ -7,6 +7,7 @@ import { count, integer } from "./format.js";
 const call = latestOnly();
 const dialog = byId("revert-dialog");
 const [error, cancel, confirm] = [".error", ".cancel", ".danger"].map(name => dialog.querySelector(name));
+const allInput = byId("revert-all");
 
 const actions = {
   restore: ["RESTORE", "good"], delete: ["DELETE", "bad"],
@@ -24,13 +25,16 @@ export function previewRevert(request, onChange) {
   update(confirm, verb);
   update(byId("revert-title"), `${title} revision ${revision}`);
   update(byId("revert-scope"), key ? escaped(key) : prefix ? ["Keys that start with ", escaped(prefix)] : "All keys");
+  // An empty prefix means all keys only if the user says so.
+  confirm.disabled = !key && !prefix;
+  allInput.checked = false;
   confirm.onclick = () => run(false);
   dialog.showModal();
   run(true);
 
   async function run(isPreview) {
     isWriting = !isPreview;
-    confirm.hidden = true;
+    confirm.hidden = allInput.parentElement.hidden = true;
     update(cancel, isPreview ? "Cancel" : "Close");
     cancel.focus();
     update(error);
@@ -71,7 +75,9 @@ function show({ counts: { restored, deleted, changed, leased }, isAtomic, keys }
     total > keys.length
       && html("tr", {}, html("td", { colspan: 2, class: "muted" }, `and ${integer(total - keys.length)} more`)));
   confirm.hidden = !isPreview || !writes;
+  allInput.parentElement.hidden = confirm.hidden || !confirm.disabled;
   if (confirm.hidden) update(cancel, "Close");
 }
 
+allInput.addEventListener("change", () => (confirm.disabled = !allInput.checked));
 cancel.addEventListener("click", () => dialog.close());
