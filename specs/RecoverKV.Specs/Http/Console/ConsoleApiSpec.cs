@@ -53,6 +53,24 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
     }
 
     [Fact]
+    public async Task A_page_never_shows_half_of_a_transaction()
+    {
+        // The group is too large for one read, so the keys around it come from two.
+        await Task.WhenAll(Enumerable.Range(0, KeyList.Rows + 1).Select(i => node.Client.PutAsync($"half/m/{i}", "")));
+        await WriteBothAsync();
+        for (var i = 0; i < 50; i++)
+        {
+            var listing = node.CallAsync("keys", new { prefix = "half/", isGrouped = true });
+            while (!listing.IsCompleted) await WriteBothAsync();
+            var revisions = (await listing)["entries"].Each("modRevision");
+            Assert.Equal([revisions[0], "0", revisions[0]], revisions);
+        }
+
+        Task WriteBothAsync() =>
+            node.Client.Transaction().Then(Operation.Put("half/a", ""), Operation.Put("half/z", "")).CommitAsync();
+    }
+
+    [Fact]
     public async Task The_longest_keys_make_pages_shorter_and_can_be_opened()
     {
         var keys = Enumerable.Range(0, 12).Select(i => $"long/{i:00}".PadRight(64 * 1024, '\x01')).ToList();
@@ -80,7 +98,7 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
     [Fact]
     public void Any_key_can_be_parsed_from_its_text()
     {
-        var tricky = "\\xu0a\u202e\u0085"u8.ToArray();
+        var tricky = (byte[])[.. "\\xu0af/\u202e\u0085"u8, KeyText.Mark];
         Gen.OneOf(Gen.Byte, Gen.Int[0, tricky.Length - 1].Select(i => tricky[i])).Array[0, 12]
             .Sample(bytes => KeyText.Parse(KeyText.Of(bytes)) == new Key(bytes), iter: 5000);
     }
@@ -184,6 +202,26 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
 
         Assert.Equal(leases.Select(l => $"{l.Id}"), [.. first["leases"].Each("id"), .. second["leases"].Each("id")]);
         Assert.Null(second["next"]);
+        Assert.True((bool)first["hasAllLocks"]!);
+    }
+
+    [Theory]
+    [InlineData(LeaseList.MaxSearched + 1, 1)]
+    [InlineData(LeaseList.Rows + 1, LeaseList.Rows + 1)]
+    public async Task A_search_for_locks_that_ends_early_says_so_and_goes_on_with_the_next_page(int count, int locks)
+    {
+        var leases = await Task.WhenAll(Enumerable.Range(2_000_000, count)
+            .Select(id => node.Client.GrantLeaseAsync(TimeSpan.FromMinutes(1), id)));
+        await Task.WhenAll(leases[^locks..].Select(lease =>
+            node.Client.PutAsync($"{lease.Id}/{lease.Id:x}", "", new PutOptions { Lease = lease.Id })));
+
+        var first = await node.CallAsync("leases", new { });
+        var second = await node.CallAsync("leases", new { from = first["next"] });
+        await Task.WhenAll(leases.Select(lease => lease.DisposeAsync().AsTask()));
+
+        Assert.False((bool)first["hasAllLocks"]!);
+        Assert.DoesNotContain($"{leases[^1].Id}", first["locks"].Each("name"));
+        Assert.Contains($"{leases[^1].Id}", second["locks"].Each("name"));
     }
 
     [Theory]

@@ -64,7 +64,7 @@ public sealed class ConsoleBrowser : IAsyncLifetime
     /// <summary>The address of the HTTP port of a node, such as <c>node1</c>.</summary>
     internal string UrlOf(string node) => $"http://127.0.0.1:{_firstPort + (node[^1] - '1')}/";
 
-    /// <summary>Opens a page in a browser profile of its own.</summary>
+    /// <summary>Opens a page in a browser profile of its own. The path may be a whole HTTPS address.</summary>
     internal async Task<IPage> OpenAsync(string path, string node = "node1", BrowserNewPageOptions? options = null)
     {
         Assertions.SetDefaultExpectTimeout(30_000);
@@ -74,7 +74,7 @@ public sealed class ConsoleBrowser : IAsyncLifetime
         {
             if (message.Type is "error" or "warning") Errors.Enqueue(message.Text);
         };
-        await page.GotoAsync(UrlOf(node) + path);
+        await page.GotoAsync(path.StartsWith("https:", StringComparison.Ordinal) ? path : UrlOf(node) + path);
         return page;
     }
 

@@ -31,6 +31,7 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
         await Client.CreateSpaceAsync("shop", new() { QuotaBytes = 16 * 1024 * 1024 });
         var page = await browser.OpenAsync("#spaces");
         await Expect(page.Locator("#spaces")).ToContainTextAsync("of 128 MiB");
+        await Expect(page.Locator("#spaces tr:has-text('shop')")).ToContainTextAsync("no authentication");
         await page.ClickAsync("#spaces a:text-is('shop')");
         await Expect(page.Locator("#space")).ToHaveTextAsync("Space shop");
         await Expect(page.Locator("#health")).ToHaveTextAsync("Healthy");
