@@ -28,6 +28,9 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
     [ProgramFact(Program, Remedy)]
     public async Task A_key_space_is_opened_from_the_list_or_by_its_name()
     {
+        // The pool may not have heard yet from the node that another spec has killed.
+        await Poll.UntilAsync(
+            () => Client.ListPoolNodesAsync(), nodes => nodes.Count(node => node.Problem is null) == 3);
         await Client.CreateSpaceAsync("shop", new() { QuotaBytes = 16 * 1024 * 1024 });
         var page = await browser.OpenAsync("#spaces");
         await Expect(page.Locator("#spaces")).ToContainTextAsync("of 128 MiB");

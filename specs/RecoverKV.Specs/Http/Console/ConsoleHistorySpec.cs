@@ -41,7 +41,7 @@ public sealed class ConsoleHistorySpec(ConsoleNode node)
         var text = await CompareAsync(await PutAsync(key, "a\nc"));
         var wide = await CompareAsync(await PutAsync(key, "x" + string.Concat(Enumerable.Repeat("😀", 100_000))));
         var tall = await CompareAsync(await PutAsync(key, new string('\n', 100_000)));
-        var binary = await CompareAsync((await node.Client.PutAsync(key, new byte[] { 0xff })).Revision);
+        var binary = await CompareAsync((await node.Client.PutAsync(key, new byte[] { 0xfe })).Revision);
 
         Assert.Equal(["same", "removed", "added"], text["lines"].Each("kind"));
         Assert.Equal([false, true, true], new[] { text, wide, tall }.Select(it => (bool)it["isCut"]!));
