@@ -117,11 +117,16 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Session => SessionAsync(http, ended),
         ConsoleOperation.Login => LoginAsync(http, ended),
         ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(
-            http, async (client, list, who, end) => await KeyList.ReadAsync(client, list, _logins.Readable(who), end)
-                with { MayWrite = MayWrite(who, list.Prefix, null) }, ended),
+            http,
+            async (client, list, who, end) => await KeyList.ReadAsync(client, list, _logins.Readable(who), end) with
+            {
+                MayWrite = MayWrite(who, list.Prefix, null),
+            }, ended),
         ConsoleOperation.Get => CallAsync<SingleKey.Get, SingleKey.Found>(
-            http, async (client, get, who, end) => await SingleKey.GetAsync(client, get, end)
-                with { MayWrite = MayWrite(who, "", get.Key) }, ended),
+            http, async (client, get, who, end) => await SingleKey.GetAsync(client, get, end) with
+            {
+                MayWrite = MayWrite(who, "", get.Key),
+            }, ended),
         ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(
             http, (client, list, who, end) => LeaseList.ReadAsync(client, list, _logins.Readable(who), end), ended),
         ConsoleOperation.Users => CallAsync<AccessList.Request, AccessList.Page<AccessList.UserRow>>(
@@ -134,8 +139,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
             http, (client, _, _, end) => client.ListSpacesAsync(end), ended, maxBytes: 1024),
         ConsoleOperation.Watch => WatchAsync(http, ended),
         ConsoleOperation.History => CallAsync<KeyHistory.ListRevisions, KeyHistory.Revisions>(
-            http, async (client, list, who, end) => await KeyHistory.RevisionsAsync(client, list, end)
-                with { MayWrite = MayWrite(who, list.Prefix, list.Key) }, ended, workBytes: KeyHistory.Memory),
+            http, async (client, list, who, end) => await KeyHistory.RevisionsAsync(client, list, end) with
+            {
+                MayWrite = MayWrite(who, list.Prefix, list.Key),
+            }, ended, workBytes: KeyHistory.Memory),
         ConsoleOperation.Changes => CallAsync<KeyHistory.ListChanges, KeyHistory.Changes>(
             http, (client, list, _, end) => KeyHistory.ChangesAsync(client, list, end), ended,
             workBytes: KeyHistory.Memory),
