@@ -44,7 +44,8 @@ internal sealed class LoadOptions
         string[] settings = readsSettings ? [SettingsParser.Json, SettingsParser.Yaml] : [];
         _format.AcceptOnlyFromAmong([.. settings, .. InputOptions.Formats]);
         _format.Description = $"The format: {(readsSettings ? "settings (nested JSON), yaml, " : "")}tsv, csv, ndjson, "
-            + "json, env, etcd or consul. Default: detected from the file extension and the content.";
+            + "json, env, etcd or consul. Default: "
+            + (readsSettings ? "the file extension." : "detected from the file extension and the content.");
         Option[] all = [_format, _delimiter, _header, _noHeader, _skipLines, _encoding, _literal];
         command.With(all);
     }
