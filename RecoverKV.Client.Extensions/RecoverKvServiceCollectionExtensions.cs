@@ -105,6 +105,10 @@ public static class RecoverKvServiceCollectionExtensions
         if (configure is not null) options.Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RecoverKvOptions>, OptionsValidator>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IPostConfigureOptions<>), typeof(OptionsCheck<>)));
+        // An application's own cache stays.
+        if (services.LastOrDefault(each => each.ServiceType == typeof(IOptionsMonitorCache<>)) is { } cache
+            && cache.ImplementationType == typeof(OptionsCache<>))
+            services.AddSingleton(typeof(IOptionsMonitorCache<>), typeof(CheckedOptionsCache<>));
         services.AddHostedService<HostLogger.Starter>().TryAddSingleton<PartRegistry>();
         if (name is null) services.TryAddSingleton<IRecoverKvClient>(Create);
         else services.TryAddKeyedSingleton<IRecoverKvClient>(name, (provider, _) => Create(provider));

@@ -18,17 +18,27 @@ internal sealed class OptionsCheck<
         foreach (var name in bindings.Select(binding => binding.Name ?? Options.DefaultName).Distinct())
         {
             foreach (var settings in RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()))
-            {
-                settings.Checks.Enqueue((typeof(T).Name, () =>
-                {
-                    using var scope = services.CreateScope();
-                    scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
-                }));
-            }
+                settings.Checks.Enqueue((typeof(T).Name, () => Create(services, name)));
         }
     }
 
     public void PostConfigure(string? name, T options)
     {
     }
+
+    private static void Create(IServiceProvider services, string name)
+    {
+        using var scope = services.CreateScope();
+        scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
+    }
+}
+
+/// <summary>The cache of <see cref="IOptionsMonitor{TOptions}"/>. A check bypasses it, so that options which depend on
+/// others see the same change, and so that no rejected value is kept.</summary>
+internal sealed class CheckedOptionsCache<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T> : OptionsCache<T>
+    where T : class
+{
+    public override T GetOrAdd(string? name, Func<T> createOptions) =>
+        RecoverKvConfigurationProvider.IsChecking ? createOptions() : base.GetOrAdd(name, createOptions);
 }

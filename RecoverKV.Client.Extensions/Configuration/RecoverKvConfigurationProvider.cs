@@ -61,6 +61,9 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             status => ClusterLog.StateChanged(_logger, status));
     }
 
+    /// <summary>Whether this thread sees a change that is not published.</summary>
+    internal static bool IsChecking => t_trial is not null;
+
     /// <summary>Each creates options of the named type, and throws if they are invalid.</summary>
     internal ConcurrentQueue<(string Name, Action Create)> Checks { get; } = new();
 

@@ -24,15 +24,20 @@ internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposabl
         foreach (var layer in layers.Reverse())
         {
             var own = new Dictionary<string, Key>(taken.Comparer);
+            HashSet<string> blank = [];
             foreach (var record in layer.Records())
             {
                 var name = areSettings ? NameOf(record.Key) : Encoding.Latin1.GetString(record.Key.Bytes.Span);
                 if (!own.TryAdd(name, record.Key.Detach()))
                     throw layer.Refusal($"{KeyText.Of(own[name])} and {KeyText.Of(record.Key)} are the same setting");
+                if (record.Value.IsEmpty) blank.Add(name);
                 if (taken.Add(name)) _merged.Add(record.Key, record.Value, 0);
             }
 
-            if (areSettings) _settings.Add(own.Keys, layer.ValuesAndArrays?.Select(NameOf));
+            if (!areSettings) continue;
+            if (layer.ValuesAndArrays is { } nested)
+                _settings.Add(own.Keys, nested.Select(NameOf), own.Values.Where(HasColon).Select(NameOf), []);
+            else _settings.Add(own.Keys, own.Keys.Except(blank), own.Keys, blank);
         }
 
         return _merged.Read().Select(record => new KeyValue(record.Key, record.Value, 0, 0, 0, 0, 0));
@@ -41,11 +46,23 @@ internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposabl
     /// <summary>Whether a key that <see cref="Records"/> lacks would mix with the settings that it has.</summary>
     public bool Replaces(Key key) => _settings.Replaces(key.Bytes.Span[Prefix.Length..]);
 
+    /// <summary>Refuses the sources if they do not say whether a key that they lack should stay.</summary>
+    /// <exception cref="UsageException">They do not.</exception>
+    public void RequireClear(Key key)
+    {
+        if (_settings.Doubt(key.Bytes.Span[Prefix.Length..]) is not { } doubt) return;
+        throw new UsageException(
+            $"it is not clear whether {KeyText.Of(key)} should stay: {doubt}. Number an array from 0, use --prune, or "
+            + "name the source of that key as an earlier layer");
+    }
+
     public void Dispose()
     {
         _merged.Dispose();
         foreach (var layer in layers) layer.Dispose();
     }
+
+    private bool HasColon(Key key) => key.Bytes.Span[Prefix.Length..].Contains((byte)':');
 
     private string NameOf(Key key) => SettingNames.Of(key.Bytes.Span[Prefix.Length..]);
 }

@@ -83,7 +83,7 @@ internal sealed class YamlTree(Parser parser)
         {
             var name = alias.Value;
             if (!_anchors.TryGetValue(name, out var anchored))
-                throw Error(alias.Start.Line, $"no earlier value has the anchor {Excerpt.Escape(name.Value, 40)}");
+                throw Error(alias.Start.Line, "no earlier value has this anchor; quote text that begins with *");
             Reach(depth + anchored.Height, alias);
             return anchored.Value;
         }
@@ -93,7 +93,7 @@ internal sealed class YamlTree(Parser parser)
         Reach(depth, start);
         if (start.Tag is { IsEmpty: false, IsNonSpecific: false, Value: var tag }
             && (!tag.StartsWith("tag:yaml.org,2002:", StringComparison.Ordinal) || tag[18..] == "binary"))
-            throw Error(start.Start.Line, $"the tag {Excerpt.Escape(tag, 40)} is not supported");
+            throw Error(start.Start.Line, "the tag is not supported; quote text that begins with !");
         var node = new SettingsTree(start.Start.Line, TextOf(start), []) { IsObject = start is MappingStart };
         while (start is SequenceStart && !parser.TryConsume<SequenceEnd>(out _))
             node.Children.Add(($"{node.Children.Count}", ReadNode(depth + 1)));

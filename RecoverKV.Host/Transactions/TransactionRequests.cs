@@ -135,7 +135,8 @@ internal sealed class TransactionRequests
                 (null, true, false) => KeyRange.Prefix(AllKeys.OrKey(parsed, key)),
                 (null, false, true) => KeyRange.Between(AllKeys.OrKey(parsed, key), null),
                 (null, false, false) => KeyRange.Only(AllKeys.OrKey(parsed, key)),
-                ({ } to, false, false) => KeyRange.Between(key, to > key!.Value ? to : key),
+                ({ } to, false, false) when AllKeys.OrKey(parsed, key, isPrefix: true) is var first =>
+                    KeyRange.Between(first, to > first ? to : first),
                 _ => throw new UsageException("specify at most one of RANGE_END, --prefix, --from-key and --all-keys"),
             };
         }

@@ -49,7 +49,7 @@ internal sealed class PermissionRangeArguments
             ({ Length: > 0 } only, null, false, false, false) => KeyRange.Only(only),
             ({ }, null, false, false, false) => throw new UsageException("the key must not be empty"),
             ({ } first, { } last, false, false, false) => first < last
-                ? KeyRange.Between(first, last)
+                ? KeyRange.Between(AllKeys.OrKey(parsed, first, isPrefix: true), last)
                 : throw new UsageException("END must sort after KEY"),
             _ => throw new UsageException("expected one of KEY, KEY END, KEY --prefix, KEY --from-key and --all-keys"),
         };

@@ -139,7 +139,7 @@ internal static class ScanCommand
         if (writer.Refused == 0) return isMisread ? ExitCode.Usage : ExitCode.Done;
         terminal.Error.WriteLine(
             $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written} keys; use "
-            + (hasLeases ? "--include-leased" : "--hex") + (format is null ? "" : " or --format ndjson"));
+            + (format is null ? "--hex" : hasLeases ? "--include-leased or --format ndjson" : "--format ndjson"));
         return ExitCode.Usage;
     }
 }

@@ -66,6 +66,7 @@ internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, Sourc
         if (each.Plan() is not { } step) return null;
         if (step.Action == RevertAction.Delete && !Removes(each.Key))
         {
+            source.RequireClear(each.Key);
             Extra++;
             return null;
         }

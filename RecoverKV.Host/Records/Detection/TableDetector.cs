@@ -51,8 +51,8 @@ internal static class TableDetector
         if (options.ReadsSettings || tsv.MostRowsFit || ChooseCsv(sample) is not { AllRowsFit: true } csv
             || csv.Fitting <= tsv.Fitting)
             return QuotedTsv(tsv) ?? tsv;
-        return csv.Rows.Where(csv.Fits).All(row => row.IsComment || row.Cell(0).Contains('=')
-            || row.Cell(0).Contains(": ", StringComparison.Ordinal))
+        return csv.Rows.Where(csv.Fits).Any(row => !row.IsComment
+            && (row.Cell(0).Contains('=') || row.Cell(0).Contains(": ", StringComparison.Ordinal)))
             ? throw new UsageException(
                 "the lines may be CSV, or settings such as NAME=A,B or NAME: A,B; use --format csv or --format env")
             : csv;

@@ -43,6 +43,28 @@ public sealed class RejectedSettingsSpec(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task Options_that_depend_on_others_are_validated_with_the_same_change()
+    {
+        Task SetAsync(int port, int limit) => node.Client.Transaction()
+            .Then(Operation.Put("pair/Mail/Port", $"{port}"), Operation.Put("pair/Limit/Port", $"{limit}"))
+            .CommitAsync();
+        await SetAsync(5, 5);
+        using var host = await StartAsync("pair/", services =>
+        {
+            services.AddOptions<Limit>().BindConfiguration("Limit");
+            services.AddOptions<Mail>().Validate<IOptionsMonitor<Limit>>((a, b) => a.Port <= b.CurrentValue.Port);
+        });
+        var (mail, limit) = (Get<IOptionsMonitor<Mail>>(host), Get<IOptionsMonitor<Limit>>(host));
+
+        await SetAsync(5, 2);
+        await HealthAsync(host, HealthStatus.Degraded);
+        Assert.Equal(5, limit.CurrentValue.Port);
+        await SetAsync(10, 10);
+        await Poll.UntilAsync(() => limit.CurrentValue.Port == 10);
+        await Poll.UntilAsync(() => mail.CurrentValue.Port == 10);
+    }
+
+    [Fact]
     public async Task A_callback_that_throws_is_in_the_health_check_until_a_change_succeeds()
     {
         await node.Client.PutAsync("callback/Mail/Port", "25");
@@ -90,7 +112,7 @@ public sealed class RejectedSettingsSpec(OneNode node) : IClassFixture<OneNode>
         return entry.Description ?? "";
     }
 
-    private async Task<IHost> StartAsync(string prefix)
+    private async Task<IHost> StartAsync(string prefix, Action<IServiceCollection>? more = null)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:kv", node.Endpoint)]);
@@ -98,9 +120,15 @@ public sealed class RejectedSettingsSpec(OneNode node) : IClassFixture<OneNode>
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddHealthChecks().AddRecoverKv();
         builder.Services.AddOptions<Mail>().BindConfiguration("Mail")
             .Validate(mail => mail.Port is > 0 and < 65536, "Mail:Port is no port.").ValidateOnStart();
+        more?.Invoke(builder.Services);
         var host = builder.Build();
         await host.StartAsync();
         return host;
+    }
+
+    public sealed class Limit
+    {
+        public int Port { get; set; }
     }
 
     public sealed class Mail

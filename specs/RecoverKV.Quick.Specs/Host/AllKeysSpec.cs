@@ -26,6 +26,8 @@ public sealed class AllKeysSpec : IAsyncLifetime
     [InlineData("role revoke-permission shop '' --prefix")]
     [InlineData("txn", "\ndelete '' --prefix\n\n\n")]
     [InlineData("txn", "\ndelete '' --from-key\n\n\n")]
+    [InlineData("role grant-permission shop read '' zzz")]
+    [InlineData("txn", "\ndelete '' zzz\n\n\n")]
     [InlineData("txn", "\nget '' --prefix\n\n\n")]
     public async Task An_empty_prefix_is_refused(string line, string input = "")
     {

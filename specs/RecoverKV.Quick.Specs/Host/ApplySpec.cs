@@ -90,7 +90,7 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("s.yaml", "a: 1\nb: [\nc: 2", "line 2: it is not valid YAML")]
     [InlineData("s.yaml", "a: 1\na: 2", "line 2: \"a\" is set twice")]
     [InlineData("s.yaml", "a: 1\n---\nb: 2", "line 3: a second YAML document")]
-    [InlineData("s.yaml", "a: 1\nb: !vault x", "line 2: the tag !vault")]
+    [InlineData("s.yaml", "a: 1\nb: !vault x", "line 2: the tag is not supported")]
     [InlineData("s.yaml", "a: &a [*a]", "line 1: no earlier value")]
     [InlineData("s.yaml", "just text", "line 1: expected a mapping")]
     [InlineData("s.tsv", "a\t1\nb\t2\nc\t3\nbroken\n", "line 4")]
@@ -136,7 +136,8 @@ public sealed class ApplySpec : IAsyncLifetime
     [InlineData("m m/p", "s.yaml", "m: {h: 1}", "m", "m/h m/p")]
     [InlineData("m/p", "s.yaml", "m: {}", "", "m m/p")]
     [InlineData("L/0 L/1", "s.yaml", "L: {0: 2}", "", "L/0 L/1")]
-    [InlineData("L/0 L/1 n/1 n/2 x", ".env", "L__0=1\nn__1=1\nX=1", "L/1 x", "L/0 X n/1 n/2")]
+    [InlineData("L/0 L/1 L/a n/1 n/b x", ".env", "L__0=1\nn__1=1\nX=1", "L/1 x", "L/0 L/a X n/1 n/b")]
+    [InlineData("L:0 L:1", "secrets.json", """{ "L:0": 1 }""", "L:1", "L:0")]
     [InlineData("A a/b l/1", "s.tsv", "a\t1\nl/0\t1\n", "", "A a a/b l/0 l/1")]
     public async Task What_the_settings_replace_is_shown_and_deleted_without_prune(
         string before, string name, string text, string deleted, string after)
@@ -150,6 +151,27 @@ public sealed class ApplySpec : IAsyncLifetime
         Assert.Equal((1, 0, 0), (diff.Code, run.Code, (await RunAsync("diff", file)).Code));
         Assert.Equal(deleted, string.Join(' ', Regex.Matches(diff.Output, "delete app/(.*)").Select(m => m.Groups[1])));
         Assert.Equal(after, Regex.Replace(await KeysAsync(), @"app/|=\S*", ""));
+    }
+
+    [Theory]
+    [InlineData(".env", "L__0=1\nL__2=1\nNew=1", "with gaps")]
+    [InlineData(".env", "L__1=1\nL__2=1\nNew=1", "with gaps")]
+    [InlineData("secrets.json", """{ "L:0": 1, "L:2": 1, "New": 1 }""", "with gaps")]
+    [InlineData(".env", "A=1\nL=", "its section is empty")]
+    public async Task A_flat_source_that_may_have_lost_an_element_needs_prune(string name, string text, string why)
+    {
+        await ShellAsync("put app/L/0 1", "put app/L/1 1", "put app/L/2 1");
+        var (file, before) = (Save(name, text), await KeysAsync());
+
+        foreach (var command in new[] { "diff", "apply" })
+        {
+            var run = await RunAsync(command, file);
+            Assert.Equal((2, before), (run.Code, await KeysAsync()));
+            Assert.Contains(why, run.Error);
+        }
+
+        Assert.Equal(0, (await RunAsync("apply", file, "--prune")).Code);
+        Assert.Equal(0, (await RunAsync("diff", file)).Code);
     }
 
     [Fact]

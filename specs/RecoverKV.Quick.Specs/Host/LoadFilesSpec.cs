@@ -197,6 +197,7 @@ public sealed class LoadFilesSpec
     [InlineData("x.yaml", "a: 1,2\n", "recoverkv apply")]
     [InlineData("x.properties", "# Overrides\na.b=1,2\nc=3,4\n", "Java's .properties")]
     [InlineData("x.toml", "a = [1, 2]\n", "TOML")]
+    [InlineData("-", "a=1,2\nb 3,4\n", "may be CSV, or settings")]
     [InlineData("-", "a: 1,2\nb c=3,4\n", "may be CSV, or settings")]
     [InlineData("-", "a:\n b: 1\n c: 2\nd:\n e: 3\n f: 4\ng:\t5\nh:\n i: 6\n j: 7\n", "not recognized")]
     [InlineData("-", "\u00FF\u00FEa\0\t\01", "--encoding")]
