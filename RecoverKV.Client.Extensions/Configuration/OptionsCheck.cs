@@ -18,13 +18,16 @@ internal sealed class OptionsCheck<
         foreach (var name in bindings.Select(binding => binding.Name ?? Options.DefaultName).Distinct())
         {
             foreach (var settings in RecoverKvConfigurationProvider.In(services.GetService<IConfiguration>()))
-                settings.Checks.Enqueue((typeof(T).Name, () => Create(services, name)));
+                settings.Checks.Enqueue((typeof(T).Name, () => Create(services, name), () => Forget(services, name)));
         }
     }
 
     public void PostConfigure(string? name, T options)
     {
     }
+
+    private static void Forget(IServiceProvider services, string name) =>
+        services.GetRequiredService<IOptionsMonitorCache<T>>().TryRemove(name);
 
     private static void Create(IServiceProvider services, string name)
     {

@@ -64,8 +64,9 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
     /// <summary>Whether this thread sees a change that is not published.</summary>
     internal static bool IsChecking => t_trial is not null;
 
-    /// <summary>Each creates options of the named type, and throws if they are invalid.</summary>
-    internal ConcurrentQueue<(string Name, Action Create)> Checks { get; } = new();
+    /// <summary>For each type of options, one action creates them and throws if they are invalid, and one removes
+    /// them from their cache.</summary>
+    internal ConcurrentQueue<(string Name, Action Create, Action Forget)> Checks { get; } = new();
 
     /// <summary>What the health check says of the latest change, if that has failed. It has no value.</summary>
     internal string? Rejection => _rejection;
@@ -230,7 +231,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         var trial = new MemoryConfigurationProvider(new() { InitialData = data });
         if (FailureOf(() => _validate?.Invoke(new ConfigurationRoot([trial]))) is { } refusal)
             return ("its validation", refusal);
-        foreach (var (name, create) in Checks)
+        foreach (var (name, create, _) in Checks)
         {
             t_trial = (this, trial);
             var failure = FailureOf(create);
@@ -272,6 +273,8 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
             return cause;
         }
 
+        // Monitors reload one after another, and the first must not be validated against the old value of the next.
+        foreach (var (_, _, forget) in Checks) FailureOf(forget);
         if (FailureOf(OnReload) is not { } failure) return null;
         _rejection = $"{change} has failed in a reload callback.";
         ClusterLog.ReloadCallbackFailed(_logger, failure, _prefix);

@@ -26,15 +26,16 @@ internal sealed class SettingNames
     /// <summary>Adds the settings of one source.</summary>
     /// <param name="names">Its settings.</param>
     /// <param name="closed">Its values and arrays.</param>
-    /// <param name="flat">The settings that it writes as paths, so that an array shows only in their numbers.</param>
-    /// <param name="blank">Those of them that are empty, as a variable that is not set leaves them.</param>
+    /// <param name="flat">The steps that it writes within names, so that an array shows only in their numbers.</param>
+    /// <param name="blank">The empty values of a flat source, as a variable that is not set leaves them.</param>
     public void Add(
-        ICollection<string> names, IEnumerable<string> closed, IEnumerable<string> flat, IEnumerable<string> blank)
+        ICollection<string> names, IEnumerable<string> closed, IEnumerable<(string Section, string Child)> flat,
+        IEnumerable<string> blank)
     {
         _named.UnionWith(names.Concat(names.SelectMany(Steps).Select(step => step.Section)));
         _closed.UnionWith(closed);
         _blank.UnionWith(blank);
-        foreach (var section in flat.SelectMany(Steps).GroupBy(step => step.Section, step => step.Child, Comparer))
+        foreach (var section in flat.GroupBy(step => step.Section, step => step.Child, Comparer))
         {
             var children = section.ToHashSet();
             if (Enumerable.Range(0, children.Count).All(i => children.Contains($"{i}"))) _arrays.Add(section.Key);
@@ -60,8 +61,13 @@ internal sealed class SettingNames
 
     private static bool IsIndex(string name) => name != "" && name.All(char.IsAsciiDigit);
 
-    // For "a:b:c", these are ("a", "b") and ("a:b", "c").
-    private static IEnumerable<(string Section, string Child)> Steps(string name)
+    /// <summary>The steps of a key that are written as colons, as in <c>"Admins:0"</c>.</summary>
+    public static IEnumerable<(string Section, string Child)> ColonSteps(ReadOnlyMemory<byte> key) =>
+        Enumerable.Range(0, key.Length).Where(i => key.Span[i] == ':')
+            .Select(i => (Of(key.Span[..i]), Of(key.Span[(i + 1)..]).Split(':')[0]));
+
+    /// <summary>For "a:b:c", these are ("a", "b") and ("a:b", "c").</summary>
+    public static IEnumerable<(string Section, string Child)> Steps(string name)
     {
         var parts = name.Split(':');
         return Enumerable.Range(1, parts.Length - 1).Select(i => (string.Join(':', parts, 0, i), parts[i]));

@@ -36,8 +36,8 @@ internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposabl
 
             if (!areSettings) continue;
             if (layer.ValuesAndArrays is { } nested)
-                _settings.Add(own.Keys, nested.Select(NameOf), own.Values.Where(HasColon).Select(NameOf), []);
-            else _settings.Add(own.Keys, own.Keys.Except(blank), own.Keys, blank);
+                _settings.Add(own.Keys, nested.Select(NameOf), own.Values.SelectMany(ColonSteps), []);
+            else _settings.Add(own.Keys, own.Keys.Except(blank), own.Keys.SelectMany(SettingNames.Steps), blank);
         }
 
         return _merged.Read().Select(record => new KeyValue(record.Key, record.Value, 0, 0, 0, 0, 0));
@@ -62,7 +62,7 @@ internal sealed class SourceLayers(IReadOnlyList<KeySource> layers) : IDisposabl
         foreach (var layer in layers) layer.Dispose();
     }
 
-    private bool HasColon(Key key) => key.Bytes.Span[Prefix.Length..].Contains((byte)':');
+    private IEnumerable<(string, string)> ColonSteps(Key key) => SettingNames.ColonSteps(key.Bytes[Prefix.Length..]);
 
     private string NameOf(Key key) => SettingNames.Of(key.Bytes.Span[Prefix.Length..]);
 }
