@@ -11,8 +11,7 @@ namespace RecoverKV.Actors.Configuration;
 /// The configuration of a node's actor system. What differs from Akka's defaults is here, with its reason; a user's
 /// own <c>akka.*</c> keys override it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AkkaConfig
+internal static class AkkaConfig
 {
     /// <summary>The dispatcher of the journal, whose calls block a thread while the disk works.</summary>
     public const string JournalDispatcher = "akka.persistence.dispatchers.recoverkv-journal";

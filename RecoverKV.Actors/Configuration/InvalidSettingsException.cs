@@ -16,8 +16,7 @@ public sealed class InvalidSettingsException : NodeFailedException
     }
 
     /// <summary>What is wrong with the value of a key.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static InvalidSettingsException Of(string path, string found, string right) =>
+    internal static InvalidSettingsException Of(string path, string found, string right) =>
         new($"{path} is {(found.Length == 0 ? "empty" : found)}: {right}.");
 
     /// <summary>A key has an unexpected value: <c>recoverkv.chaos: expected on or off, got "maybe".</c></summary>

@@ -16,12 +16,10 @@ public sealed record Member(NodeId Node, string Host, int Port)
     internal string Endpoint => $"{Host}:{Port.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>Whether it has host and port of another one.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool IsWhere(Member other) => IsAt(other.Host, other.Port);
+    internal bool IsWhere(Member other) => IsAt(other.Host, other.Port);
 
     /// <summary>Whether it has this host and port.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool IsAt(string host, long port) => Port == port && Host.Equals(host, StringComparison.OrdinalIgnoreCase);
+    internal bool IsAt(string host, long port) => Port == port && Host.Equals(host, StringComparison.OrdinalIgnoreCase);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Node}@{Endpoint}";

@@ -23,8 +23,7 @@ public enum Durability
 public sealed partial record NodeSettings
 {
     /// <summary>The name of the actor systems of all nodes: part of their addresses.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const string SystemName = "recoverkv";
+    internal const string SystemName = "recoverkv";
 
     /// <summary>The variable of the environment with the secret, where the configuration has none.</summary>
     public const string SecretVariable = "RECOVERKV_SECRET";
@@ -122,8 +121,7 @@ public sealed partial record NodeSettings
     internal MemoryBudget Memory { get; private init; } = null!;
 
     /// <summary>The bytes of the longest key and value together.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int LongestWrite => Protocol.MaxKeyBytes + Protocol.MaxValueBytes;
+    internal int LongestWrite => Protocol.MaxKeyBytes + Protocol.MaxValueBytes;
 
     internal TimeSpan HistoryTime => Protocol.HistoryTime;
 
@@ -293,8 +291,7 @@ public sealed partial record NodeSettings
     /// <param name="incarnation">Of the data folder.</param>
     /// <param name="run">A random number of this run, not 0.</param>
     /// <param name="seed">Any number.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ProtocolOptions ProtocolOptions(Guid incarnation, long run, ulong seed) => Protocol with
+    internal ProtocolOptions ProtocolOptions(Guid incarnation, long run, ulong seed) => Protocol with
     {
         Self = new MemberId(Self.Node, incarnation),
         Run = run,

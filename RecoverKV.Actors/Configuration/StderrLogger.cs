@@ -8,8 +8,7 @@ namespace RecoverKV.Actors.Configuration;
 /// <summary>Passes the events of an actor system to its node's log, which is standard error by default. It never waits
 /// for that log. Akka.Remote reports failed connections several times a second while a peer is down; those events are
 /// left out unless the level is DEBUG.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
+internal sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     private readonly NodeLogger _log = NodeLogger.Of(Context.System);
 
@@ -52,8 +51,7 @@ public sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
 }
 
 /// <summary>Replaces <see cref="StderrLogger"/> while the actor system starts and stops.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StderrStartLogger : MinimalLogger
+internal sealed class StderrStartLogger : MinimalLogger
 {
     private readonly NodeLogger _log = NodeLogger.Starting ?? NodeLogger.Default;
 

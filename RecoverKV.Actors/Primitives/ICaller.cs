@@ -3,8 +3,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Where an answer goes: a client's address, opaque to the protocol.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICaller
+internal interface ICaller
 {
     /// <summary>What it has waiting at the replica that it asks.</summary>
     Share Share { get; }
@@ -15,8 +14,7 @@ public interface ICaller
 
 /// <summary>What one client has waiting at a replica: of the room for all of them one takes three quarters at most.
 /// Kept by the core.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Share
+internal sealed class Share
 {
     /// <summary>R16: the client's principal. The host sets it before each of its requests.</summary>
     internal Principal Principal { get; set; } = Principal.Anonymous;

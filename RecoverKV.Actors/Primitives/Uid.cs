@@ -1,8 +1,7 @@
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Position of a write in the one total order; the first is 1, and 0 stands before it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Uid(long Value) : IComparable<Uid>
+internal readonly record struct Uid(long Value) : IComparable<Uid>
 {
     /// <summary>The position before the first write.</summary>
     public static readonly Uid Zero = new(0);

@@ -9,8 +9,7 @@ namespace RecoverKV.Actors.Protocol;
 /// What the host of a <see cref="ReplicaCore"/> must carry out, in the order given. The core itself holds back what
 /// must wait for the disk until <see cref="ReplicaCore.Persisted"/> reports it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Effect
+internal abstract record Effect
 {
     /// <summary>Append the event to the journal and report it with <see cref="ReplicaCore.Persisted"/>.</summary>
     public sealed record Journal(long Number, Fact Fact) : Effect;

@@ -2,8 +2,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Number of a view; grows with each view and fences off everything older. 0 is before the first
 /// view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Epoch(long Value) : IComparable<Epoch>
+internal readonly record struct Epoch(long Value) : IComparable<Epoch>
 {
     /// <summary>Before the first view.</summary>
     public static readonly Epoch Zero = new(0);
@@ -48,16 +47,14 @@ public readonly record struct NodeId(string Name)
 /// </summary>
 /// <param name="Node">The configured name.</param>
 /// <param name="Incarnation">Random id made together with the data folder.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberId(NodeId Node, Guid Incarnation)
+internal readonly record struct MemberId(NodeId Node, Guid Incarnation)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Node}#{Incarnation.ToString()[..4]}";
 }
 
 /// <summary>An inclusive range of uids.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct UidRange(Uid First, Uid Last)
+internal readonly record struct UidRange(Uid First, Uid Last)
 {
     /// <summary>How many uids.</summary>
     public long Count => Last.Value - First.Value + 1;

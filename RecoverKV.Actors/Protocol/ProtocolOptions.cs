@@ -4,8 +4,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>What a <see cref="ReplicaCore"/> is given at its start. Durations are of the local monotonic
 /// clock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProtocolOptions
+internal sealed record ProtocolOptions
 {
     private static readonly string[] RecordedSettings =
         ["recoverkv.members", "recoverkv.limits.key", "recoverkv.limits.value"];

@@ -6,7 +6,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 // What a host can read. Nothing here changes the replica.
-public sealed partial class ReplicaCore
+internal sealed partial class ReplicaCore
 {
     /// <summary>The options that it was created with.</summary>
     public ProtocolOptions Options => _context.Options;

@@ -18,8 +18,7 @@ namespace RecoverKV.Actors.Protocol;
 /// default the core runs it itself, so that it is a complete member of a cluster.</para>
 /// <para>The <c>now</c> of each input is the local monotonic clock, with any origin.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ReplicaCore
+internal sealed partial class ReplicaCore
 {
     private readonly ProtocolContext _context;
     private readonly StateMachine _machine;

@@ -2,8 +2,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>A small deterministic generator (Steele, Lea, Flood 2014): elections need jitter that follows from a
 /// seed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct SplitMix64(ulong seed)
+internal struct SplitMix64(ulong seed)
 {
     private ulong _state = seed;
 

@@ -2,16 +2,14 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>From <paramref name="FirstUid"/> on, entries bear <paramref name="Epoch"/>, until the next
 /// tenure.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Tenure(Epoch Epoch, Uid FirstUid);
+internal readonly record struct Tenure(Epoch Epoch, Uid FirstUid);
 
 /// <summary>
 /// Who leads, who must acknowledge, and where its uids begin (R2). Immutable: the arrays are never changed.
 /// </summary>
 /// <remarks>Invariants: InSync is a subset of Members and a majority of them; the history ascends in both parts and
 /// ends with (Epoch, FirstUid).</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record View
+internal sealed record View
 {
     /// <summary>Its number.</summary>
     public required Epoch Epoch { get; init; }

@@ -11,8 +11,7 @@ namespace RecoverKV.Actors.Serialization;
 /// Encodes control messages between replicas of the same version with Hyperion. Only the types on a fixed allowlist are
 /// written or read, whichever type the input names.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ControlCodec
+internal static class ControlCodec
 {
     /// <summary>The message types. Their order is part of the wire format.</summary>
     private static readonly Type[] Messages =

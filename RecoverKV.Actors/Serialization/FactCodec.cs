@@ -13,8 +13,7 @@ namespace RecoverKV.Actors.Serialization;
 /// Encodes and decodes journal events (journal.proto). An event begins with a checksum of its remaining bytes, so disk
 /// corruption is detected when it is read. Requests keep the client's encoding. Stateless.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FactCodec
+internal static class FactCodec
 {
     private const int ChecksumTag = 1 << 3 | 5;
     private const int ChecksumField = 5;

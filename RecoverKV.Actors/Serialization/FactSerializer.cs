@@ -6,8 +6,7 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>The Akka.Persistence serializer for journal events; see <see cref="FactCodec"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FactSerializer : SerializerWithStringManifest
+internal sealed class FactSerializer : SerializerWithStringManifest
 {
     /// <summary>The serializer id. It is stored in every journal row, so it must never change.</summary>
     public const int Id = 4102;

@@ -8,8 +8,7 @@ namespace RecoverKV.Actors.Serialization;
 /// Encodes and decodes messages between replicas (peer.proto): a header, followed by a body. The body of a control
 /// message uses Hyperion (<see cref="ControlCodec"/>). Stateless.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PeerCodec
+internal static class PeerCodec
 {
     private const int HeaderField = 1;
 

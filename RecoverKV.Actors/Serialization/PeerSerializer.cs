@@ -5,8 +5,7 @@ using Akka.Serialization;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>The Akka serializer for messages between replicas; see <see cref="PeerCodec"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerSerializer : SerializerWithStringManifest
+internal sealed class PeerSerializer : SerializerWithStringManifest
 {
     /// <summary>Called by Akka.</summary>
     public PeerSerializer(ExtendedActorSystem system) : base(system) { }

@@ -10,8 +10,7 @@ namespace RecoverKV.Actors.Serialization;
 /// Protobuf by type name, remote deployment). <c>allow-unregistered-types = false</c> disables them only for sending,
 /// because an incoming message selects its serializer by id.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RefusingSerializer : SerializerWithStringManifest
+internal sealed class RefusingSerializer : SerializerWithStringManifest
 {
     /// <summary>
     /// Called by Akka. <c>akka.actor.serialization-settings.NAME.id</c> is the id of the serializer to replace.

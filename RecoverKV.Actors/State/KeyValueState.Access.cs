@@ -4,7 +4,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.State;
 
 // R16: the users and roles, and how they decide on the writes of clients.
-public sealed partial class KeyValueState
+internal sealed partial class KeyValueState
 {
     private readonly LeasedKeys _leasedKeys;
     private AccessState _access = AccessState.Empty;

@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.State;
 // For example, uid 9 deletes a and b, and the last change before it is number 40. After the first step, a is gone from
 // the key table and change 41 holds its old record. Applied is still 8, the revision has not moved, and reads use point
 // 40, where history still shows a. The second step deletes b and completes the request: both keys vanish at once.
-public sealed partial class KeyValueState
+internal sealed partial class KeyValueState
 {
     // Each step frees this many compacted changes, twice the number that it adds, and more bytes than it adds. A replay
     // therefore needs no more memory than the first run, in which ticks freed them.

@@ -4,7 +4,7 @@ using RecoverKV.Client;
 namespace RecoverKV.Actors.State;
 
 // R10: capturing the state for a checkpoint, and restoring it.
-public sealed partial class KeyValueState
+internal sealed partial class KeyValueState
 {
     // The last change of the key history that earlier captures contain.
     private long _captured;

@@ -6,7 +6,7 @@ using Version = RecoverKV.Client.Contracts.Version;
 namespace RecoverKV.Actors.State;
 
 // Reads, scans, and the digests that replicas compare (R11).
-public sealed partial class KeyValueState
+internal sealed partial class KeyValueState
 {
     private const int MaxItemsOfPage = 4096;
 

@@ -11,8 +11,7 @@ namespace RecoverKV.Actors.State;
 /// <see cref="WaitsFor"/>), calls <see cref="Apply"/>, and fetches responses. The state changes only by applying
 /// committed requests in uid order, so replicas with equal <see cref="Applied"/> are equal. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class KeyValueState
+internal sealed partial class KeyValueState
 {
     /// <summary>R13: the session id of the sequencer's own requests. No real session has this id.</summary>
     internal const long OfSequencer = -1;

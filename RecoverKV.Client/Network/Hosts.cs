@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
 namespace RecoverKV.Client.Network;
 
 /// <summary>Handles the host part of an address: a name, an IPv4 address, or an IPv6 address in brackets.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Hosts
+internal static class Hosts
 {
     /// <summary>
     /// Validates a host, and returns null if it is invalid. An IPv6 address is returned in canonical notation, because

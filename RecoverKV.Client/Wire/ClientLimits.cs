@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The size limits that apply between every client and every node.</summary>
@@ -43,28 +41,23 @@ public static class ClientLimits
     public const int KeysOfRead = 1024;
 
     /// <summary>The maximum number of requests or responses in one message.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int BatchItems = 4096;
+    internal const int BatchItems = 4096;
 
     /// <summary>The maximum number of keys in one batch of reads.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int KeysOfBatch = 64 * 1024;
+    internal const int KeysOfBatch = 64 * 1024;
 
     /// <summary>The maximum number of operations in one batch of writes.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int OperationsOfBatch = 64 * 1024;
+    internal const int OperationsOfBatch = 64 * 1024;
 
     /// <summary>The maximum number of items that a client accepts in one page of a scan. Nodes send fewer.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int ScanItems = 16 * 1024;
+    internal const int ScanItems = 16 * 1024;
 
     /// <summary>The maximum number of nodes in a cluster.</summary>
     public const int Nodes = 256;
 
     /// <summary>Adds an item to a list that is being decoded.</summary>
     /// <exception cref="FormatException">The list already has <paramref name="limit"/> items.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static void Add<T>(List<T> list, T item, int limit)
+    internal static void Add<T>(List<T> list, T item, int limit)
     {
         if (list.Count == limit) throw TooMany(limit);
         list.Add(item);

@@ -6,7 +6,7 @@ namespace RecoverKV.Simulation;
 
 /// <summary>All that a seed decides before the run begins (swarm style: what is off matters as much as what is
 /// on).</summary>
-public sealed record Scenario
+internal sealed record Scenario
 {
     public required ulong Seed { get; init; }
 

@@ -10,8 +10,7 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 /// <remarks>Invariants: durable ⊆ held; every held uid from <see cref="MemoryFrom"/> on has its entry in memory; the
 /// index covers exactly the held uids.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EntryLog
+internal sealed class EntryLog
 {
     private const int SegmentSize = 1024;
     private readonly Dictionary<long, LogEntry[]> _segments = [];

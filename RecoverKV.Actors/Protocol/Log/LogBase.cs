@@ -19,8 +19,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Compacted">Entries up to this uid remain only in the state. The index starts after it.</param>
 /// <param name="ToldByView">R4: the committed uid as learned in the accepted view. <paramref name="Committed"/> may be
 /// higher, if it came from a candidate or from a peer's checkpoint.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogBase(
+internal sealed record LogBase(
     Uid Applied, long Fact, long ReplayFrom, Uid Settled, FactPiece[] Index, Promised Promised, View View,
     Uid Committed, Uid RightTo, Uid Compacted, Uid ToldByView)
 {
@@ -58,8 +57,7 @@ public sealed record LogBase(
 /// <param name="Last">The last fact.</param>
 /// <param name="Facts">The number of facts from First to Last that hold entries of this piece.</param>
 /// <param name="Bytes">The size of its entries.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FactPiece(UidRange Range, long First, long Last, int Facts, long Bytes)
+internal readonly record struct FactPiece(UidRange Range, long First, long Last, int Facts, long Bytes)
 {
     /// <summary>Merges this piece with the next, however many facts lie between them.</summary>
     internal FactPiece With(FactPiece next) =>

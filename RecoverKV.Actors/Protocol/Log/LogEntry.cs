@@ -8,8 +8,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Decoded">The request itself while it has not been applied; afterwards a peer may still ask for it, but
 /// needs its bytes only, and its objects would burden the garbage collector.</param>
 /// <param name="NeedsNewBuild">R12: whether a message with it has the newer form.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogEntry(
+internal readonly record struct LogEntry(
     Epoch Epoch, ReadOnlyMemory<byte> Encoded, WriteRequest? Decoded, bool NeedsNewBuild)
 {
     /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>

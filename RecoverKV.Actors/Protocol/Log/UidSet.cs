@@ -4,8 +4,7 @@ namespace RecoverKV.Actors.Protocol;
 /// A set of uids as ascending, disjoint, non-adjacent ranges: what a replica holds, and by what is missing between
 /// the ranges, its gaps (R6). Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UidSet
+internal sealed class UidSet
 {
     private readonly List<UidRange> _ranges = [];
 

@@ -7,8 +7,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Settings">A fingerprint of the settings that must be equal on all nodes
 /// (<see cref="ProtocolOptions.Agreed"/>).</param>
 /// <param name="Version">The version of the form that the message has on the wire.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Header(
+internal readonly record struct Header(
     MemberId From, NodeId To, Guid Cluster, ulong Settings, int Version = Header.OldestVersion)
 {
     /// <summary>The oldest form that is read. Forms before it had no header.</summary>
@@ -65,5 +64,4 @@ public readonly record struct Header(
 /// <summary>A setting that must be equal on all nodes, as an operator wrote it.</summary>
 /// <param name="Name">Its key.</param>
 /// <param name="Value">Its value, in one form.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Setting(string Name, string Value);
+internal readonly record struct Setting(string Name, string Value);

@@ -7,18 +7,15 @@ namespace RecoverKV.Actors.Protocol;
 /// A message between replicas. It comes with a <see cref="Header"/>, which tells the sender. Messages may be lost,
 /// repeated, delayed and reordered; every one but <see cref="Hello"/> bears the epoch that it speaks for.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerMessage(Epoch Epoch);
+internal abstract record PeerMessage(Epoch Epoch);
 
 /// <summary>R12: what this node's settings are. Told to a peer whose messages are refused, so that both sides can name
 /// the difference; it bears no epoch. Read by every version from 2 on.</summary>
 /// <param name="Settings">Those that must be equal on all nodes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Hello(Setting[] Settings) : PeerMessage(Epoch.Zero);
+internal sealed record Hello(Setting[] Settings) : PeerMessage(Epoch.Zero);
 
 /// <summary>R12: stands for a message of a version that this build does not know. Never sent.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Unreadable() : PeerMessage(Epoch.Zero);
+internal sealed record Unreadable() : PeerMessage(Epoch.Zero);
 
 // ---- R1, R8: control messages, serialized by Hyperion
 
@@ -26,22 +23,19 @@ public sealed record Unreadable() : PeerMessage(Epoch.Zero);
 /// <param name="Epoch">The epoch of the campaign that may follow.</param>
 /// <param name="Handover">See <see cref="RequestPromise"/>.</param>
 /// <param name="View">The epoch of the accepted view of the one that asks; zero before the first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Canvass(Epoch Epoch, Epoch Handover, Epoch View) : PeerMessage(Epoch);
+internal sealed record Canvass(Epoch Epoch, Epoch Handover, Epoch View) : PeerMessage(Epoch);
 
 /// <summary>The answer to a <see cref="Canvass"/>, or to a request for an epoch that a rival has.</summary>
 /// <param name="Epoch">The epoch asked for.</param>
 /// <param name="Would">Whether a promise would be granted now.</param>
 /// <param name="Promised">The highest epoch that the answering replica has promised.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CanvassReply(Epoch Epoch, bool Would, Epoch Promised) : PeerMessage(Epoch);
+internal sealed record CanvassReply(Epoch Epoch, bool Would, Epoch Promised) : PeerMessage(Epoch);
 
 /// <summary>R1: promise me this epoch.</summary>
 /// <param name="Epoch">The epoch of the new view.</param>
 /// <param name="Handover">The epoch of the view whose sequencer handed over to the candidate, who then stands in for
 /// it; zero otherwise.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch)
+internal sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch)
 {
     /// <summary>Whether the candidate reads <see cref="Promise.Leases"/>, which 0.5.0 does not.</summary>
     internal bool AwaitsLeases { get; init; }
@@ -52,8 +46,7 @@ public sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(E
 /// <param name="View">The accepted view of the promiser.</param>
 /// <param name="Contiguous">It has every uid up to this one on disk, as part of that view's log.</param>
 /// <param name="Committed">The highest committed uid that it knows of.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch)
+internal sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch)
 {
     /// <summary>R5: the read leases that may still run; null from a node of 0.5.0.</summary>
     internal NotedLease[]? Leases { get; init; }
@@ -63,14 +56,12 @@ public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committ
 internal readonly record struct NotedLease(NodeId Holder, TimeSpan Left);
 
 /// <summary>A message of <paramref name="Epoch"/> met a replica that has promised a higher one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Refuse(Epoch Epoch, Epoch Promised) : PeerMessage(Epoch);
+internal sealed record Refuse(Epoch Epoch, Epoch Promised) : PeerMessage(Epoch);
 
 /// <summary>R8: the sequencer of this epoch is stopping, slow or being moved, and asks a member to lead.</summary>
 /// <param name="Epoch">The epoch of the sequencer's view.</param>
 /// <param name="Slow">It stays, but is slow: the set should not have it back at once.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Handover(Epoch Epoch, bool Slow = false) : PeerMessage(Epoch);
+internal sealed record Handover(Epoch Epoch, bool Slow = false) : PeerMessage(Epoch);
 
 // ---- R2, R8, R11: control messages, too
 
@@ -79,52 +70,42 @@ public sealed record Handover(Epoch Epoch, bool Slow = false) : PeerMessage(Epoc
 /// <param name="Base">The newest accepted view among the promisers, whose history the log follows.</param>
 /// <param name="Target">The last uid of the donor's log.</param>
 /// <param name="Donor">Who has the entries.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Synchronize(Epoch Epoch, View Base, Uid Target, NodeId Donor) : PeerMessage(Epoch);
+internal sealed record Synchronize(Epoch Epoch, View Base, Uid Target, NodeId Donor) : PeerMessage(Epoch);
 
 /// <summary>R2: how far the synchronisation has come; it is complete at the target.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Synchronized(Epoch Epoch, Uid Contiguous) : PeerMessage(Epoch);
+internal sealed record Synchronized(Epoch Epoch, Uid Contiguous) : PeerMessage(Epoch);
 
 /// <summary>R2: accept this view. Also sent to a replica that turns out to have missed it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InstallView(View View) : PeerMessage(View.Epoch);
+internal sealed record InstallView(View View) : PeerMessage(View.Epoch);
 
 /// <summary>R2: the view of this epoch is accepted, on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcceptedView(Epoch Epoch) : PeerMessage(Epoch);
+internal sealed record AcceptedView(Epoch Epoch) : PeerMessage(Epoch);
 
 /// <summary>A heartbeat or append of <paramref name="Epoch"/> met a replica that has not accepted that view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ViewWanted(Epoch Epoch) : PeerMessage(Epoch);
+internal sealed record ViewWanted(Epoch Epoch) : PeerMessage(Epoch);
 
 /// <summary>R11: <paramref name="Member"/> vouched for everything up to <paramref name="Vouched"/>, and no longer has
 /// it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TailLost(Epoch Epoch, MemberId Member, Uid Vouched) : PeerMessage(Epoch);
+internal sealed record TailLost(Epoch Epoch, MemberId Member, Uid Vouched) : PeerMessage(Epoch);
 
 /// <summary>R8: a member leaves in good order. This run of it has given its lease back: it answers no more
 /// reads.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Leaving(Epoch Epoch, long Run) : PeerMessage(Epoch);
+internal sealed record Leaving(Epoch Epoch, long Run) : PeerMessage(Epoch);
 
 // ---- R3-R6: the data path, with schema codecs
 
 /// <summary>R3: entries from the sequencer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Append(Epoch Epoch, Batch Batch, Uid Committed) : PeerMessage(Epoch);
+internal sealed record Append(Epoch Epoch, Batch Batch, Uid Committed) : PeerMessage(Epoch);
 
 /// <summary>R3: the replica has every uid up to <paramref name="Contiguous"/> of the accepted view's log on
 /// disk.</summary>
 /// <param name="Epoch">The epoch of the accepted view.</param>
 /// <param name="Contiguous">Up to here without a gap.</param>
 /// <param name="Highest">The highest uid on disk; above <paramref name="Contiguous"/> there is a gap between.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Appended(Epoch Epoch, Uid Contiguous, Uid Highest) : PeerMessage(Epoch);
+internal sealed record Appended(Epoch Epoch, Uid Contiguous, Uid Highest) : PeerMessage(Epoch);
 
 /// <summary>R4: the committed uid, sent when no batch carries it soon.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
+internal sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 
 /// <summary>R5: the sequencer's sign of life.</summary>
 /// <param name="Epoch">The epoch of the view.</param>
@@ -134,8 +115,7 @@ public sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 /// <param name="LeaseFrom">The receiver's own clock reading that is echoed.</param>
 /// <param name="Agreed">The data that most have, if somebody's differs.</param>
 /// <param name="Slice">Of which part of the data the digest is to be told, too; null: of none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Heartbeat(
+internal sealed record Heartbeat(
     Epoch Epoch, long Round, Uid Committed, long LeaseRun, TimeSpan LeaseFrom, DataMark Agreed = default,
     StateSlice? Slice = null)
     : PeerMessage(Epoch)
@@ -182,8 +162,7 @@ internal enum Exclusion
 /// <param name="Mark">The sender's data at the committed uid of a heartbeat.</param>
 /// <param name="Version">R12: the newest form of messages that the sender reads; 0 from builds that did not
 /// tell.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HeartbeatAck(
+internal sealed record HeartbeatAck(
     Epoch Epoch, long Round, long Run, TimeSpan Clock, Uid Contiguous, Uid Highest, bool CutOff = false,
     int TicksLate = 0, Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.CurrentVersion)
     : PeerMessage(Epoch)
@@ -278,8 +257,7 @@ internal sealed record ForwardReply(Epoch Epoch, Forwarded Reply) : PeerMessage(
 /// <param name="Epoch">The epoch that the asking replica has promised.</param>
 /// <param name="Id">Comes back with the entries.</param>
 /// <param name="Range">Within what the asked replica holds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(Epoch)
+internal sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(Epoch)
 {
     /// <inheritdoc cref="FetchState.MaxBytes"/>
     internal int MaxBytes { get; init; }
@@ -290,8 +268,7 @@ public sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(E
 /// <param name="Epoch">The epoch of the request.</param>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Batches">Consecutive entries, one batch for each run of one epoch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Entries(Epoch Epoch, long Id, Batch[] Batches) : PeerMessage(Epoch)
+internal sealed record Entries(Epoch Epoch, long Id, Batch[] Batches) : PeerMessage(Epoch)
 {
     internal long CountBytes() => Batches.Sum(batch => batch.Requests.Sum(request => (long)request.Encoded.Length));
 }
@@ -303,8 +280,7 @@ public sealed record Entries(Epoch Epoch, long Id, Batch[] Batches) : PeerMessag
 /// <param name="Epoch">The epoch of the request.</param>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Checkpoint">The uid that the peer's checkpoint shows.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Compacted(Epoch Epoch, long Id, Uid Checkpoint) : PeerMessage(Epoch);
+internal sealed record Compacted(Epoch Epoch, long Id, Uid Checkpoint) : PeerMessage(Epoch);
 
 /// <summary>R10: send me the next part of your checkpoint.</summary>
 /// <param name="Epoch">The epoch that the asking replica has promised.</param>

@@ -7,8 +7,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Digest">The digest of the whole state, which is updated with each write.</param>
 /// <param name="Round">The heartbeat round that asked for them.</param>
 /// <param name="Slice">The digest of that round's slice, computed from memory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DataMark(Uid At, ulong Digest, long Round = 0, ulong Slice = 0);
+internal readonly record struct DataMark(Uid At, ulong Digest, long Round = 0, ulong Slice = 0);
 
 /// <summary>
 /// R11: takes this replica's digests at the committed uid of each heartbeat. Replicas that have applied the same

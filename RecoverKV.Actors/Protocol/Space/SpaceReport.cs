@@ -5,8 +5,7 @@ namespace RecoverKV.Actors.Protocol;
 
 /// <summary>What a replica has no space in for more data.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Lack
+internal enum Lack
 {
     /// <summary>There is space.</summary>
     None = 0,

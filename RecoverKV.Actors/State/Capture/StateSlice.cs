@@ -5,8 +5,7 @@ namespace RecoverKV.Actors.State;
 /// <summary>R11: a range of keys that is small enough to be compared between replicas within a heartbeat.</summary>
 /// <param name="From">The inclusive lower bound.</param>
 /// <param name="To">The exclusive upper bound; empty if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateSlice(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To)
+internal sealed record StateSlice(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To)
 {
     private const int MaxShown = 64;
 

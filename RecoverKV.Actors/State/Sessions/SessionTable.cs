@@ -15,8 +15,7 @@ namespace RecoverKV.Actors.State;
 /// <para>Only the numbers and sizes of the responses decide what is executed and evicted. A replica that is above its
 /// <see cref="MemoryLimit"/> can therefore free the rest by itself.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SessionTable
+internal sealed class SessionTable
 {
     /// <summary>The approximate memory used by a response, without previous versions.</summary>
     internal const long AnswerBytes = 96;

@@ -16,8 +16,7 @@ namespace RecoverKV.Actors.Storage;
 /// Creation writes the journal first and the identity last. <see cref="Open"/> completes an interrupted creation or
 /// <see cref="Retirement"/>. Not thread-safe.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataFolder : IDisposable
+internal sealed class DataFolder : IDisposable
 {
     private const string HealFromName = "heal-from";
 

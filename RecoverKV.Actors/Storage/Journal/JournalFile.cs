@@ -16,8 +16,7 @@ using RecoverKV.Actors.Storage.Disk;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>The SQLite file of a replica's journal, with the table of Akka.Persistence.Sql.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JournalFile
+internal static class JournalFile
 {
     /// <summary>The file name in the data directory.</summary>
     public const string Name = "journal.db";

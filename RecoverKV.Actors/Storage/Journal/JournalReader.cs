@@ -6,8 +6,7 @@ namespace RecoverKV.Actors.Storage;
 /// R6: reads facts of a running replica's journal, for peers. Reads a snapshot on a connection of its own and so never
 /// holds up the writer. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalReader
+internal sealed class JournalReader
 {
     private readonly string _journal;
     private readonly string _persistenceId;

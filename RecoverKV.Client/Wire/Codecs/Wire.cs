@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -10,8 +9,7 @@ namespace RecoverKV.Client.Contracts;
 /// Writes the Protobuf wire format (https://protobuf.dev/programming-guides/encoding) into one growing buffer. Zero
 /// numbers and empty bytes are left out, as proto3 does. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WireWriter
+internal sealed class WireWriter
 {
     private byte[] _buffer;
     private int _length;
@@ -187,8 +185,7 @@ public sealed class WireWriter
 /// Reads the Protobuf wire format. Bytes come as slices of the buffer, not as copies. A malformed buffer throws
 /// <see cref="FormatException"/>; fields that the caller does not know are skipped with <see cref="Skip"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct WireReader
+internal ref struct WireReader
 {
     private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 

@@ -1,13 +1,11 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="WriteRequest"/> (message <c>WriteRequest</c> of recoverkv.proto): made once
 /// by the client. The sequencer may append the principal, and the bytes then go unchanged through appends and
 /// journals. Stateless.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WriteRequestCodec
+internal static class WriteRequestCodec
 {
     /// <summary>The size of the field that ends a log entry with its time.</summary>
     internal const int TimeBytes = 5;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>Any message between a client and a gateway. The set is closed: see <c>ClientCodec</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientMessage;
+internal interface IClientMessage;
 
 /// <summary>The only reply to the request with the same id.</summary>
 internal interface IReply : IClientMessage
@@ -17,16 +14,14 @@ internal interface IReply : IClientMessage
 }
 
 /// <summary>Asks a gateway for its <see cref="ClusterView"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterViewRequest(long Id) : IClientMessage;
+internal sealed record ClusterViewRequest(long Id) : IClientMessage;
 
 /// <summary>A node as clients reach it.</summary>
 /// <param name="Node">The node id.</param>
 /// <param name="Host">Host of its configured address.</param>
 /// <param name="Port">Port of its configured address.</param>
 /// <param name="InSync">Whether the view counts it as in-sync: worth asking for linearizable reads.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeAddress(string Node, string Host, int Port, bool InSync)
+internal sealed record NodeAddress(string Node, string Host, int Port, bool InSync)
 {
     /// <summary>The id that etcd's clients were given when the address was reserved without a name; otherwise
     /// 0.</summary>
@@ -65,8 +60,7 @@ public sealed record NodeAddress(string Node, string Host, int Port, bool InSync
 /// <param name="FrameBytes">The largest frame that the nodes take: a message and what is around it
 /// (<see cref="ClientLimits.FrameOverhead"/>); 0 from builds that did not say it, where it is
 /// <see cref="ClientLimits.FrameBytes"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterView(
+internal sealed record ClusterView(
     long Id, long Epoch, string? Sequencer, IReadOnlyList<NodeAddress> Nodes, int MaxKeyBytes, int MaxValueBytes,
     Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage
 {
@@ -89,8 +83,7 @@ public sealed record ClusterView(
 }
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatusRequest(long Id) : IClientMessage;
+internal sealed record NodeStatusRequest(long Id) : IClientMessage;
 
 /// <summary>
 /// Stops the node that receives it. For tests: refused unless <c>recoverkv.chaos = on</c> there, or the secret is
@@ -100,8 +93,7 @@ public sealed record NodeStatusRequest(long Id) : IClientMessage;
 /// <param name="Clean">True: it leaves in good order. False: the process ends at once, as by kill -9,
 /// unanswered.</param>
 /// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StopNode(long Id, bool Clean, string? Secret = null) : IClientMessage;
+internal sealed record StopNode(long Id, bool Clean, string? Secret = null) : IClientMessage;
 
 /// <summary>
 /// Cuts the node that receives it from other nodes. For tests: refused unless <c>recoverkv.chaos = on</c> there, or the
@@ -114,21 +106,18 @@ public sealed record StopNode(long Id, bool Clean, string? Secret = null) : ICli
 /// True: only the healing of gaps is limited to the reachable nodes. False: every message between nodes is.
 /// </param>
 /// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionNode(
+internal sealed record PartitionNode(
     long Id, bool Cut, IReadOnlyList<string> Reachable, bool HealingOnly, string? Secret = null) : IClientMessage;
 
 /// <summary>Asks a node for a checkpoint of its current state. Answered when it is on the disk.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointNode(long Id) : IClientMessage;
+internal sealed record CheckpointNode(long Id) : IClientMessage;
 
 /// <summary>Asks a node for a part of its checkpoint, for a backup.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
 /// <param name="At">The uid of the checkpoint; -1 for the one that there is.</param>
 /// <param name="After">Where the part before ended, as its answer says; empty for the first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage
+internal sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage
 {
     /// <summary>The size of a part that neither a slow link nor the node's other clients wait long for.</summary>
     internal const int SmallPart = 128 * 1024;
@@ -145,9 +134,8 @@ public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After)
 /// begins.</param>
 /// <param name="Cluster">Whose it is.</param>
 /// <param name="FrameSize">The largest message of that store, in bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0)
-    : IClientMessage, IReply
+internal sealed record BackupPart(
+    long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0) : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
@@ -163,8 +151,7 @@ public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Gui
 /// <param name="Id">The id of the request.</param>
 /// <param name="Done">Whether it was done, or is under way.</param>
 /// <param name="Text">Why not, or what was done, in one line.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage, IReply
+internal sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
     internal AccessError Error { get; init; }
@@ -176,9 +163,7 @@ public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClie
 /// What <c>ClientCodec</c> makes of a message whose manifest this version does not know, so that the receiver can say
 /// so instead of losing it silently.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UnknownMessage(string Manifest) : IClientMessage;
+internal sealed record UnknownMessage(string Manifest) : IClientMessage;
 
 /// <summary>The answer of a gateway to an <see cref="UnknownMessage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Unsupported(string Manifest) : IClientMessage;
+internal sealed record Unsupported(string Manifest) : IClientMessage;

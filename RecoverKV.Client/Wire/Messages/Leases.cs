@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>What is asked of leases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LeaseQuestion
+internal enum LeaseQuestion
 {
     /// <summary>Keep them alive: each has its whole time again.</summary>
     KeepAlive = 0,
@@ -21,8 +18,7 @@ public enum LeaseQuestion
 /// <param name="Question">What is asked.</param>
 /// <param name="Leases">Their ids.</param>
 /// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseRequest(
+internal sealed record LeaseRequest(
     long Id, LeaseQuestion Question, IReadOnlyList<long> Leases, Guid Cluster = default) : IClientMessage;
 
 /// <summary>The answer.</summary>
@@ -30,8 +26,7 @@ public sealed record LeaseRequest(
 /// <param name="Status"><see cref="ReadStatus.NotAlive"/>: this node does not lead, or not surely.</param>
 /// <param name="Leases">For each that was asked for, in their order; of a list those that there are.</param>
 /// <param name="View">Where to go instead, or whose store it is.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseReply(
+internal sealed record LeaseReply(
     long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null) : IClientMessage, IReply
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>

@@ -1,24 +1,19 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>One read of one or several keys, which are all read at the same point of the order of writes.</summary>
 /// <param name="Id">Chosen by the client, unique among its open requests; the answer carries it.</param>
 /// <param name="Keys">At least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Read(long Id, Key[] Keys);
+internal readonly record struct Read(long Id, Key[] Keys);
 
 /// <summary>Reads that a client gathered into one message.</summary>
 /// <param name="Consistency">What each of them promises.</param>
 /// <param name="Reads">At least one; together below the frame size.</param>
 /// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadBatch(ReadConsistency Consistency, IReadOnlyList<Read> Reads, Guid Cluster = default)
+internal sealed record ReadBatch(ReadConsistency Consistency, IReadOnlyList<Read> Reads, Guid Cluster = default)
     : IClientMessage;
 
 /// <summary>How a read ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadStatus
+internal enum ReadStatus
 {
     /// <summary>Answered.</summary>
     Done = 0,
@@ -54,8 +49,7 @@ public enum ReadStatus
 /// word of the sequencer; -1 if it has had none since it started.
 /// </param>
 /// <param name="Text">What is wrong with the request, if <see cref="ReadStatus.Invalid"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadAnswer(
+internal sealed record ReadAnswer(
     long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null)
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
@@ -66,8 +60,7 @@ public sealed record ReadAnswer(
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, when an answer says <see cref="ReadStatus.NotAlive"/>, and whose store it
 /// is, when one says <see cref="ReadStatus.OtherStore"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView? View = null) : IClientMessage;
+internal sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView? View = null) : IClientMessage;
 
 /// <summary>
 /// Asks for a page of the keys of a range, in their order. Each page is of one point of the order of writes,
@@ -83,8 +76,7 @@ public sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView?
 /// <param name="Reverse">Whether the last key comes first; the same for each page.</param>
 /// <param name="Query">What else is asked: a revision, bounds of revisions, only keys, only their number. Its range,
 /// limit and order are not for scans; the same for each page.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanRequest(
+internal sealed record ScanRequest(
     long Id, ReadConsistency Consistency, ReadOnlyMemory<byte> Cursor, int MaxItems, Guid Cluster = default,
     KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null)
     : IClientMessage
@@ -107,8 +99,7 @@ public sealed record ScanRequest(
 /// <see cref="ReadStatus.Compacted"/> the first that history has.</param>
 /// <param name="Count">How many keys there are in the part of the range that this page went through, if only that was
 /// asked.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanReply(
+internal sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
     string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage, IReply
 {

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>Requests every change of a range. Changes arrive on the connection of the request, as
@@ -11,18 +9,15 @@ namespace RecoverKV.Client.Contracts;
 /// <param name="WithoutPuts">Only deletions.</param>
 /// <param name="WithoutDeletes">Only puts.</param>
 /// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchRequest(
+internal sealed record WatchRequest(
     long Id, KeyRange Range, long From = 0, bool Previous = false, bool WithoutPuts = false,
     bool WithoutDeletes = false, Guid Cluster = default) : IClientMessage;
 
 /// <summary>Ends a watch. Changes that are on their way may still come.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CancelWatch(long Id) : IClientMessage;
+internal sealed record CancelWatch(long Id) : IClientMessage;
 
 /// <summary>How a watch goes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WatchStatus
+internal enum WatchStatus
 {
     /// <summary>It goes on.</summary>
     Done = 0,
@@ -49,8 +44,7 @@ public enum WatchStatus
 /// <param name="Item">The key as it is after it: of a deletion without a value, with version 0, and its revision as
 /// <see cref="KeyValue.ModRevision"/>.</param>
 /// <param name="Previous">The version before, if that was asked for and there was one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = null)
+internal readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = null)
 {
     /// <summary>Set on a node if other watches get the same change.</summary>
     internal Wire.SharedChange? Shared { get; init; }
@@ -69,8 +63,7 @@ public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = nu
 /// <param name="Revision">All changes up to this revision have been told. Those above it in <paramref name="Changes"/>
 /// are not all of their revision yet.</param>
 /// <param name="Text">What is wrong, if <see cref="WatchStatus.Invalid"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchAnswer(
+internal sealed record WatchAnswer(
     long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null)
 {
     /// <summary>Why it was refused, if users and roles are the reason.</summary>
@@ -80,5 +73,4 @@ public sealed record WatchAnswer(
 /// <summary>What a node tells one client of its watches.</summary>
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, or whose store it is.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchReplies(IReadOnlyList<WatchAnswer> Answers, ClusterView? View = null) : IClientMessage;
+internal sealed record WatchReplies(IReadOnlyList<WatchAnswer> Answers, ClusterView? View = null) : IClientMessage;

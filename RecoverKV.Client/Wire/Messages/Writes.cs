@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>
@@ -10,8 +8,7 @@ namespace RecoverKV.Client.Contracts;
 /// <see cref="Session"/> is the uid of the entry that opened the session; 0 opens a new one, and
 /// <see cref="Number"/> is then a random value that lets the answer find its request.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WriteRequest
+internal sealed class WriteRequest
 {
     private uint _time;
 
@@ -66,12 +63,10 @@ public sealed class WriteRequest
 /// <summary>Requests that a client gathered into one message, in the order of their calls.</summary>
 /// <param name="Requests">At least one; together below the frame size.</param>
 /// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteBatch(IReadOnlyList<WriteRequest> Requests, Guid Cluster = default) : IClientMessage;
+internal sealed record WriteBatch(IReadOnlyList<WriteRequest> Requests, Guid Cluster = default) : IClientMessage;
 
 /// <summary>How a write ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WriteStatus
+internal enum WriteStatus
 {
     /// <summary>Committed: on the disk of every in-sync replica.</summary>
     Done = 0,
@@ -145,8 +140,7 @@ public enum WriteStatus
 /// <param name="Revision">The revision that the write made, or that it found if it changed nothing; 0 if it did not
 /// commit, and from builds that did not tell.</param>
 /// <param name="Transaction">How the transaction went, if it was one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteAnswer(
+internal sealed record WriteAnswer(
     long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
     bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null)
 {
@@ -158,5 +152,4 @@ public sealed record WriteAnswer(
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, when an answer says <see cref="WriteStatus.NotSequencer"/>, and whose store
 /// it is, when one says <see cref="WriteStatus.OtherStore"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteReplies(IReadOnlyList<WriteAnswer> Answers, ClusterView? View = null) : IClientMessage;
+internal sealed record WriteReplies(IReadOnlyList<WriteAnswer> Answers, ClusterView? View = null) : IClientMessage;

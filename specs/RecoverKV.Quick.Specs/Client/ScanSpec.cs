@@ -109,7 +109,7 @@ public sealed class ScanSpec
     [InlineData(ReadStatus.NotAlive)]
     [InlineData(ReadStatus.Busy)]
     [InlineData(null)]
-    public async Task A_scan_goes_on_at_another_node_where_one_leaves_off(ReadStatus? answer)
+    internal async Task A_scan_goes_on_at_another_node_where_one_leaves_off(ReadStatus? answer)
     {
         await using var cluster = new FakeCluster(2);
         await using var client = await cluster.ConnectAsync();

@@ -1,16 +1,13 @@
-using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using RecoverKV.Actors;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server;
 
 namespace RecoverKV.Specs.Client;
 
-/// <summary>IntelliSense shows the types that applications use, and hides those that are public only for
-/// compatibility.</summary>
+/// <summary>Only the types that applications use are public.</summary>
 public sealed class VisibleApiSpec
 {
     private const BindingFlags Declared =
@@ -21,15 +18,7 @@ public sealed class VisibleApiSpec
     private static readonly Type[] NodeTypes = typeof(RecoverKvNode).Assembly.GetExportedTypes();
 
     [Fact]
-    public void No_visible_member_exposes_a_hidden_type() => Assert.Empty(
-        from type in PublicTypes.Concat(NodeTypes).Concat(typeof(RecoverKvServer).Assembly.GetExportedTypes())
-        where !IsHidden(type)
-        from exposed in ExposedBy(type)
-        where IsHidden(exposed)
-        select $"{type.Name} exposes {exposed.Name}");
-
-    [Fact]
-    public void Exactly_the_types_that_applications_cannot_reach_are_hidden()
+    public void Applications_can_reach_every_public_type_of_the_client()
     {
         var reached = new HashSet<Type>();
         var next = new Stack<Type>([
@@ -43,20 +32,20 @@ public sealed class VisibleApiSpec
             foreach (var exposed in ExposedBy(type)) next.Push(exposed);
         }
 
-        Assert.Equal(Names(PublicTypes.Except(reached)), Names(PublicTypes.Where(IsHidden)));
+        Assert.Empty(PublicTypes.Except(reached));
     }
 
     [Fact]
     public void The_actors_library_shows_only_the_node_with_its_settings_and_exceptions() => Assert.Equal(
         "CheckpointSettings Durability GrpcSettings InvalidSettingsException Member NodeExit NodeFailedException "
         + "NodeId NodeSettings QuotaSettings RecoverKvNode TlsSettings",
-        string.Join(' ', NodeTypes.Where(t => !IsHidden(t)).Select(t => t.Name).Order(StringComparer.Ordinal)));
+        string.Join(' ', NodeTypes.Select(t => t.Name).Order(StringComparer.Ordinal)));
 
     // The gate's analyzers require a line for each public member, and refuse the removal of a released one.
     [Fact]
     public void The_public_API_of_the_actors_library_does_not_grow()
     {
-        const int released = 1375;
+        const int released = 164;
         var listed = Directory.GetFiles(Path.Combine(Repository.Root, "RecoverKV.Actors"), "PublicAPI.*.txt")
             .SelectMany(File.ReadLines).Count(line => line is [not '#', ..]);
 
@@ -79,16 +68,9 @@ public sealed class VisibleApiSpec
         Assert.Empty(from m in documented where Regex.IsMatch(m.Text, @"\bR\d+\b|DESIGN") select m.Name);
     }
 
-    private static string[] Names(IEnumerable<Type> types) =>
-        [.. types.Select(t => t.FullName!).Order(StringComparer.Ordinal)];
-
-    private static bool IsHidden(MemberInfo member) =>
-        member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never
-        || member.DeclaringType is { } outer && IsHidden(outer);
-
-    /// <summary>The libraries' types among the base class, the nested types and the signatures of the visible
+    /// <summary>The libraries' types among the base class, the nested types and the signatures of the public
     /// members.</summary>
-    private static IEnumerable<Type> ExposedBy(Type type) => type.GetMembers(Declared).Where(m => !IsHidden(m))
+    private static IEnumerable<Type> ExposedBy(Type type) => type.GetMembers(Declared)
         .SelectMany(SignatureOf).Append(type.BaseType ?? typeof(object)).SelectMany(Parts)
         .Where(t => (t.Assembly == Library || NodeTypes.Contains(t)) && !t.IsGenericParameter).Distinct();
 

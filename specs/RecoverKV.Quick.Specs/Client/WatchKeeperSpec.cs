@@ -27,7 +27,7 @@ public sealed class WatchKeeperSpec
     [InlineData(WatchStatus.NotAlive)]
     [InlineData(WatchStatus.Busy)]
     [InlineData(WatchStatus.OtherStore)]
-    public void Another_node_goes_on_behind_the_last_whole_revision(WatchStatus status)
+    internal void Another_node_goes_on_behind_the_last_whole_revision(WatchStatus status)
     {
         var watch = Begin(from: 5);
         var (first, id) = (watch.Node!.Node, watch.Id);

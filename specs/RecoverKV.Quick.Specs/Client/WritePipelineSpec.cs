@@ -524,7 +524,7 @@ public sealed class WritePipelineSpec
     [Theory]
     [InlineData(WriteStatus.Invalid, typeof(InvalidRequestException))]
     [InlineData(WriteStatus.Expired, typeof(OutcomeUnknownException))]
-    public async Task Refusals_for_good_end_the_call(WriteStatus status, Type exception)
+    internal async Task Refusals_for_good_end_the_call(WriteStatus status, Type exception)
     {
         await _h.OpenSessionAsync();
         var write = _h.Put("k");

@@ -181,7 +181,7 @@ public sealed class DiagnosticsSpec
             "n2 and this node have different writes for epoch 2", other.Trouble, StringComparison.Ordinal);
     }
 
-    public static TheoryData<View> OtherHistories => new(
+    public static IEnumerable<object[]> OtherHistories => new TheoryData<View>(
         // Another view of the same epoch.
         View(4, 1, 3, [1, 3], (1, 1), (4, 3)),
         View(4, 1, 3, [1, 2, 3], (1, 1), (4, 4)),
@@ -192,7 +192,7 @@ public sealed class DiagnosticsSpec
 
     [Theory]
     [MemberData(nameof(OtherHistories))]
-    public void A_view_of_another_history_is_not_accepted(View other)
+    internal void A_view_of_another_history_is_not_accepted(View other)
     {
         var own = View(4, 1, 3, [1, 2, 3], (1, 1), (4, 3));
         var kit = CoreKit.Start(2, 3, [.. Journal(View1(), Batch(1, 1, 2)), .. Journal(own, Batch(4, 3, 5))]);

@@ -13,8 +13,8 @@ public sealed class MessageValidatorSpec
 
     private static View With(params (long Epoch, long First)[] history) => View(1, 1, 3, [1, 2, 3], history);
 
-    public static TheoryData<PeerMessage> Malformed =>
-    [
+    public static IEnumerable<object[]> Malformed => new TheoryData<PeerMessage>
+    {
         new Fetch(E(1), 1, Range(-5, 3)),
         new Fetch(E(1), 1, Range(0, 3)),
         new Fetch(E(1), 1, Range(3, 2)),
@@ -53,11 +53,11 @@ public sealed class MessageValidatorSpec
         new Commit(E(1), U(4 + MessageValidator.UidsAhead)),
         new Append(E(1), new Batch(E(1), U(4 + MessageValidator.UidsAhead), Rs(1, 3)), U(0)),
         new InstallView(With((1, 4 + MessageValidator.UidsAhead))),
-    ];
+    };
 
     [Theory]
     [MemberData(nameof(Malformed))]
-    public void A_malformed_message_has_no_effect_but_one_line_for_each_sender(PeerMessage message)
+    internal void A_malformed_message_has_no_effect_but_one_line_for_each_sender(PeerMessage message)
     {
         Assert.False(new MessageValidator(E(1), U(3)).Check(message));
         var kit = Follower(2, log: 3, committed: 3);

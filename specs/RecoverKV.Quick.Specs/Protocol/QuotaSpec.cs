@@ -249,7 +249,7 @@ public sealed class QuotaSpec
     [InlineData(Lack.Memory, "the memory quota of n2 is used up (recoverkv.quota.memory)")]
     [InlineData(Lack.Disk, "the disk of n2 is full")]
     [InlineData(Lack.Memory | Lack.Disk, "the disk of n2 is full")]
-    public void An_in_sync_member_without_room_counts(Lack lack, string reason)
+    internal void An_in_sync_member_without_room_counts(Lack lack, string reason)
     {
         var kit = Sequencer(log: 1);
         kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1) with { Lacks = lack });

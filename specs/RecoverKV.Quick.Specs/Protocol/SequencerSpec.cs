@@ -152,7 +152,8 @@ public sealed class SequencerSpec
     [Theory]
     [InlineData(LeaseQuestion.KeepAlive)]
     [InlineData(LeaseQuestion.Show)]
-    public void A_request_about_a_lease_waits_for_a_revoke_that_the_sequencer_may_have_committed(LeaseQuestion question)
+    internal void A_request_about_a_lease_waits_for_a_revoke_that_the_sequencer_may_have_committed(
+        LeaseQuestion question)
     {
         var kit = new SplitKit(log: 1);
         kit.Submit(_ann, WriteRequestCodec.Create(1, 2, 0, [], command: new GrantLease(7, 5000)));

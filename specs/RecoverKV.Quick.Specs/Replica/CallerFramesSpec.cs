@@ -47,7 +47,7 @@ public sealed class CallerFramesSpec : IDisposable
     [Theory]
     [InlineData(23 * 1024 + 512, ReadStatus.Done)]
     [InlineData(MaxBytes, ReadStatus.Invalid)]
-    public void The_two_values_of_a_change_may_fill_the_frame(int bytes, ReadStatus expected)
+    internal void The_two_values_of_a_change_may_fill_the_frame(int bytes, ReadStatus expected)
     {
         var version = new KeyValue(new string('k', 1024), new byte[bytes], 2, 2, 1, 0, 2);
         var history = new HistoryPage { Changes = [new(version.Key, version, version)] };
