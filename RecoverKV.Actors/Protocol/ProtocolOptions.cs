@@ -224,12 +224,6 @@ internal sealed record ProtocolOptions
     /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
     internal int IdleRoundsPerSlice { get; init; } = 1;
 
-    /// <summary>For hosts of the public API, which cannot see the internal effects: the core runs the
-    /// <see cref="Sequencer"/> itself, and continues a long deletion on each tick. A node turns this off, because on a
-    /// busy CPU such ticks pile up in front of the heartbeats. It carries out <see cref="Effect.ToSequencer"/>,
-    /// <see cref="Effect.ToReplica"/> and <see cref="Effect.ApplyMore"/>.</summary>
-    internal bool IsSelfContained { get; init; } = true;
-
     /// <summary>The limits of requests.</summary>
     internal RequestLimits RequestLimits => new(MaxRequestBytes, MaxKeyBytes, MaxValueBytes, MaxTransactionOperations);
 

@@ -14,8 +14,7 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 /// <remarks>
 /// <para>This class is a facade. The rules are in the parts that <see cref="ReplicaParts"/> lists, and the leader's
-/// half of the protocol is the <see cref="Sequencer"/>. A node and the specs run the sequencer separately. By
-/// default the core runs it itself, so that it is a complete member of a cluster.</para>
+/// half of the protocol is the <see cref="Sequencer"/>. The host runs it separately.</para>
 /// <para>The <c>now</c> of each input is the local monotonic clock, with any origin.</para>
 /// </remarks>
 internal sealed partial class ReplicaCore
@@ -24,7 +23,6 @@ internal sealed partial class ReplicaCore
     private readonly StateMachine _machine;
     private readonly ReplicaParts _parts;
     private readonly MessageDispatcher _dispatcher;
-    private readonly EmbeddedSequencer? _embedded;
 
     /// <summary>A replica without a checkpoint. <see cref="Replay"/> and <see cref="Start"/> follow.</summary>
     public ReplicaCore(ProtocolOptions options) : this(options, LogBase.None, NewState(options))
@@ -45,10 +43,7 @@ internal sealed partial class ReplicaCore
             state, options.AnswerBytes, (options.HistoryTime, options.HistoryBytes),
             (caller, answer) => context.Emit(new Effect.AnswerWatch(caller, answer)),
             () => _parts!.Leadership.HasSequencer ? context.Now : null, options.WatchBytes);
-        _embedded = options.IsSelfContained ? new EmbeddedSequencer(context) : null;
-        _parts = new ReplicaParts(
-            context, from, _machine,
-            _embedded is not null ? _embedded.Receive : message => context.Emit(new Effect.ToSequencer(message)));
+        _parts = new ReplicaParts(context, from, _machine);
         _dispatcher = new MessageDispatcher(context, _parts);
     }
 
@@ -140,10 +135,8 @@ internal sealed partial class ReplicaCore
         if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
         _parts.Uplink.Tick();
-        if (Options.IsSelfContained) _parts.Applier.Step();
         _parts.Quota.Tick();
         _parts.Leadership.ReportStatus();
-        _embedded?.Tick();
         Settle();
         _parts.Upkeep.Tick(IsResting);
         _parts.Disconnections.Tick();
@@ -190,7 +183,7 @@ internal sealed partial class ReplicaCore
         Settle();
     }
 
-    /// <summary>A message from this node's sequencer, for a host that runs it separately.</summary>
+    /// <summary>A message from this node's sequencer.</summary>
     internal void Receive(TimeSpan now, SequencerOutput message)
     {
         if (!Begin(now)) return;
@@ -220,12 +213,11 @@ internal sealed partial class ReplicaCore
         Settle();
     }
 
-    /// <summary>R3, R9: writes of a client, in the order of its calls. Each one is answered unless this replica
-    /// stops.</summary>
+    /// <summary>R3, R9: writes of a client that find no sequencer on this node. They are redirected.</summary>
     public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
     {
         if (!BeginCall(now)) return;
-        if (_embedded?.TrySubmit(caller, requests) != true) _context.RedirectWrites(caller, requests);
+        _context.RedirectWrites(caller, requests);
         Settle();
     }
 
@@ -456,14 +448,9 @@ internal sealed partial class ReplicaCore
         return true;
     }
 
-    // Ends an input: delivers the messages that this replica has sent to itself, and those of an embedded sequencer.
+    // Ends an input: delivers the messages that this replica has sent to itself.
     private void Settle()
     {
-        while (true)
-        {
-            if (_embedded?.Next() is { } output) _dispatcher.Receive(output);
-            else if (_context.TakeOwnMessage() is { } message) _dispatcher.ReceiveOwn(message);
-            else return;
-        }
+        while (_context.TakeOwnMessage() is { } message) _dispatcher.ReceiveOwn(message);
     }
 }

@@ -19,9 +19,7 @@ internal sealed class ReplicaParts : IReplicaControl
     /// <param name="context">The replica's context.</param>
     /// <param name="from">The log as of the checkpoint that the replica starts from.</param>
     /// <param name="machine">The state machine, with the state of that checkpoint.</param>
-    /// <param name="tellSequencer">Delivers a message to this node's sequencer.</param>
-    public ReplicaParts(
-        ProtocolContext context, LogBase from, IStateMachine machine, Action<SequencerInput> tellSequencer)
+    public ReplicaParts(ProtocolContext context, LogBase from, IStateMachine machine)
     {
         // Durable state, and what is measured locally.
         Journal = new Journal(context, from.ReplayFrom - 1);
@@ -50,7 +48,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Indexes = new ReadIndexService(context, Log, Lease, ReadIndex);
         Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
         Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
-        Leadership = new Leadership(context, Service, Log, machine, Quota, Identity, Lease, ReadIndex, tellSequencer);
+        Leadership = new Leadership(context, Service, Log, machine, Quota, Identity, Lease, ReadIndex);
         ClientLeases = new LeaseService(context, Log, machine, Lease, ReadIndex, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
         Forwarding = new Forwarding(context, Log, machine);

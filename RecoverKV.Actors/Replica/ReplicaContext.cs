@@ -47,7 +47,6 @@ internal sealed record ReplicaContext(
             HistoryBytes = Math.Min(options.HistoryBytes, DiskShare),
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, DiskShare),
             WallClock = static () => uint.CreateSaturating(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
-            IsSelfContained = false,
             Campaigns = Host.Runtime.Campaigns,
             Liveness = Host.Runtime.Liveness,
             IsDelivering = (Host.Runtime.Arrivals ?? Network?.Arrivals) is { } arrivals ? arrivals.IsDelivering : null,

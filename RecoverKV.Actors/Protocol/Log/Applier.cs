@@ -39,7 +39,7 @@ internal sealed class Applier(
     }
 
     /// <summary>Applies entries until the budget is spent, and answers whoever waits for them.</summary>
-    public void Step()
+    private void Step()
     {
         if (log.Applicable <= machine.Applied) return;
         // Nobody waits for a replica that has not started.

@@ -11,7 +11,7 @@ namespace RecoverKV.Actors.Protocol;
 /// and ends with <see cref="Resign"/>.</remarks>
 internal sealed class Leadership(
     ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota,
-    PeerIdentity identity, ReadLease lease, ReadIndex index, Action<SequencerInput> tell)
+    PeerIdentity identity, ReadLease lease, ReadIndex index)
 {
     private readonly Dictionary<NodeId, MemberId> _followers = [];
 
@@ -50,7 +50,7 @@ internal sealed class Leadership(
         FollowsOwnView = !isFirst && campaign.Base?.Epoch == LedEpoch;
         _firstEpoch ??= view.Epoch;
         (IsLeading, LedEpoch, Status, LastView, _comparedSlice) = (true, view.Epoch, null, null, null);
-        tell(new SequencerInput.Lead
+        Tell(new SequencerInput.Lead
         {
             View = view,
             IsFirst = isFirst,
@@ -71,7 +71,7 @@ internal sealed class Leadership(
     {
         if (!IsLeading) return;
         (IsLeading, Status) = (false, null);
-        tell(new SequencerInput.Suspend());
+        Tell(new SequencerInput.Suspend());
     }
 
     /// <summary>Ends the tenure, if there is one.</summary>
@@ -79,7 +79,7 @@ internal sealed class Leadership(
     {
         if (!HasSequencer) return;
         (_firstEpoch, IsLeading, Status, LastView) = (null, false, null, null);
-        tell(new SequencerInput.Resign());
+        Tell(new SequencerInput.Resign());
     }
 
     /// <summary>Whether a message comes from the sequencer of the current tenure.</summary>
@@ -116,7 +116,7 @@ internal sealed class Leadership(
             _heldLookUps--;
             var results = lookUp.Requests.Select(request => new WriteLookup(
                 machine.AnswerTo(request) ?? (mayDeny ? DenialOf(request) : null), machine.SpaceFor(request)));
-            if (IsOfTenure(lookUp)) tell(new SequencerInput.LookedUp([.. results], TakeStatus()));
+            if (IsOfTenure(lookUp)) Tell(new SequencerInput.LookedUp([.. results], TakeStatus()));
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class Leadership(
     {
         if (!Leads(message.Epoch)) return;
         if (message is HeartbeatAck) _followers[from.Node] = from;
-        tell(new SequencerInput.FromMember(from, message));
+        Tell(new SequencerInput.FromMember(from, message));
     }
 
     /// <summary>R11: whether this incarnation has followed this node, and so ran before its current campaign.</summary>
@@ -138,29 +138,29 @@ internal sealed class Leadership(
         _comparedSlice = heartbeat.Slice ?? _comparedSlice;
         if (heartbeat.Committed == _comparedAt && heartbeat.Round % idleRoundsPerSlice != 0) return;
         _comparedAt = heartbeat.Committed;
-        if (NextSlice() is { } slice) tell(new SequencerInput.NextSlice(slice));
+        if (NextSlice() is { } slice) Tell(new SequencerInput.NextSlice(slice));
     }
 
     /// <summary>R4: passes on the responses to requests that have been applied.</summary>
-    public void Applied(List<AppliedWrite> answers) => tell(new SequencerInput.Applied(answers, TakeStatus()));
+    public void Applied(List<AppliedWrite> answers) => Tell(new SequencerInput.Applied(answers, TakeStatus()));
 
     /// <summary>R13: asks the sequencer to log requests that no client sent.</summary>
-    public void Propose(IReadOnlyList<WriteRequest> requests) => tell(new SequencerInput.Propose(requests));
+    public void Propose(IReadOnlyList<WriteRequest> requests) => Tell(new SequencerInput.Propose(requests));
 
     /// <inheritdoc cref="SequencerInput.HandOver"/>
     public void HandOver(NodeId? to = null, bool isOptional = false) =>
-        tell(new SequencerInput.HandOver(to, isOptional));
+        Tell(new SequencerInput.HandOver(to, isOptional));
 
     /// <summary>R18: ends the sequencer's rest.</summary>
     public void Wake()
     {
-        if (IsLeading) tell(new SequencerInput.Wake());
+        if (IsLeading) Tell(new SequencerInput.Wake());
     }
 
     /// <inheritdoc cref="SequencerInput.Disconnected"/>
     public void Disconnected(NodeId node)
     {
-        if (IsLeading) tell(new SequencerInput.Disconnected(node));
+        if (IsLeading) Tell(new SequencerInput.Disconnected(node));
     }
 
     /// <summary>Sends the replica's status if it has changed.</summary>
@@ -168,7 +168,7 @@ internal sealed class Leadership(
     {
         if (!HasSequencer) return;
         var before = _reported;
-        if (TakeStatus() != before) tell(new SequencerInput.StatusChanged(_reported));
+        if (TakeStatus() != before) Tell(new SequencerInput.StatusChanged(_reported));
     }
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
@@ -182,4 +182,6 @@ internal sealed class Leadership(
             : null;
 
     private StateSlice? NextSlice() => machine.IsPaused ? null : machine.SliceAfter(_comparedSlice);
+
+    private void Tell(SequencerInput message) => context.Emit(new Effect.ToSequencer(message));
 }

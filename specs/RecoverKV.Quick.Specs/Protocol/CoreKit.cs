@@ -84,7 +84,6 @@ internal sealed class CoreKit
             ElectionJitter = TimeSpan.Zero,
             // Links that are known to be fast; FlowControlSpec has the small start.
             MinWindowBytes = 8 * 1024 * 1024,
-            IsSelfContained = false,
             // Long read leases, so that the effects of a read are its answer; LinkedCores.OfNode has the default.
             ReadsByMajority = false,
         };

@@ -152,7 +152,6 @@ internal sealed class SimulatedNode
             IsSuccessor = _isSuccessor,
             NewCluster = _random.Guid(),
             Agreed = Settings,
-            IsSelfContained = false,
             SlowUplink = _slowUplink,
             IsDelivering = peer => _cluster.Find(peer) is { } from
                 && _cluster.Network.Queues.IsDelivering(from.Index, Index),
