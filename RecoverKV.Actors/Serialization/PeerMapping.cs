@@ -42,7 +42,6 @@ internal static class PeerMapping
             Contiguous = m.Contiguous.Value,
             Highest = m.Highest.Value,
             CutOff = m.CutOff,
-            TicksLate = m.TicksLate,
             Lacks = (int)m.Lacks,
             MarkAt = m.Mark.At.Value,
             MarkDigest = (long)m.Mark.Digest,
@@ -159,7 +158,7 @@ internal static class PeerMapping
         },
         "h" when Peer.HeartbeatAck.Parser.Parse(body) is var m => new HeartbeatAck(
             new Epoch(m.Epoch), m.Round, m.Run, new TimeSpan(m.Clock), new Uid(m.Contiguous), new Uid(m.Highest),
-            m.CutOff, m.TicksLate, (Lack)m.Lacks & (Lack.Memory | Lack.Disk | Lacking.History),
+            m.CutOff, (Lack)m.Lacks & (Lack.Memory | Lack.Disk | Lack.History),
             new DataMark(new Uid(m.MarkAt), (ulong)m.MarkDigest, m.MarkRound, (ulong)m.MarkSlice), m.Version)
         {
             LeadCost = new TimeSpan(m.LeadCost),

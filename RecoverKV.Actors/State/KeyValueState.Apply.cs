@@ -32,10 +32,9 @@ internal sealed partial class KeyValueState
     /// (R9).</summary>
     /// <param name="uid">Its position.</param>
     /// <param name="request">The request.</param>
-    /// <param name="forget">Has no effect. It remains for callers of earlier releases.</param>
     /// <param name="maxBytes">The approximate limit on the bytes that a transaction reads for its response. It does not
     /// affect the state.</param>
-    public WriteAnswer Apply(Uid uid, WriteRequest request, bool forget = false, long maxBytes = long.MaxValue)
+    public WriteAnswer Apply(Uid uid, WriteRequest request, long maxBytes = long.MaxValue)
     {
         var budget = long.MaxValue;
         return ApplyStep(uid, request, maxBytes, ref budget)!;

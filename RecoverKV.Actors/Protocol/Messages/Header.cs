@@ -13,10 +13,6 @@ internal readonly record struct Header(
     /// <summary>The oldest form that is read. Forms before it had no header.</summary>
     public const int OldestVersion = 2;
 
-    /// <summary>The newest version of release 0.1.1. A public constant is compiled into its users, so it
-    /// stays.</summary>
-    public const int CurrentVersion = CommandsVersion;
-
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
     internal const int NewestVersion = ForwardVersion;

@@ -157,15 +157,13 @@ internal enum Exclusion
 /// <param name="Contiguous">As in <see cref="Appended"/>.</param>
 /// <param name="Highest">As in <see cref="Appended"/>.</param>
 /// <param name="CutOff">The sender lacks entries and may ask nobody for them (a test's partition).</param>
-/// <param name="TicksLate">Zero, and ignored. Releases up to 0.2.0 report the share of their late ticks.</param>
 /// <param name="Lacks">What the sender has no room in for more data.</param>
 /// <param name="Mark">The sender's data at the committed uid of a heartbeat.</param>
 /// <param name="Version">R12: the newest form of messages that the sender reads; 0 from builds that did not
 /// tell.</param>
 internal sealed record HeartbeatAck(
     Epoch Epoch, long Round, long Run, TimeSpan Clock, Uid Contiguous, Uid Highest, bool CutOff = false,
-    int TicksLate = 0, Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.CurrentVersion)
-    : PeerMessage(Epoch)
+    Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.NewestVersion) : PeerMessage(Epoch)
 {
     /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
     internal TimeSpan LeadCost { get; init; }

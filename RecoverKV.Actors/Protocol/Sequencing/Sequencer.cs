@@ -280,7 +280,7 @@ internal sealed class Sequencer
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
         // A replica that is far behind would go on asking after each compaction.
-        if (ack.Lacks.HasFlag(Lacking.History) && follower.Contiguous >= view.Batches.RecentlyCommitted)
+        if (ack.Lacks.HasFlag(Lack.History) && follower.Contiguous >= view.Batches.RecentlyCommitted)
             _context.TellReplica(new SequencerOutput.ExcessHistory(view.Epoch));
         if (!follower.HasLeft) view.Rounds.Acknowledged(follower, ack);
         _heartbeats.Acknowledged(view, follower);

@@ -15,13 +15,9 @@ internal enum Lack
 
     /// <summary>Its disk, according to its host.</summary>
     Disk = 2,
-}
 
-/// <summary>Further flags of <see cref="Lack"/>, which is public and must not grow.</summary>
-internal static class Lacking
-{
     /// <summary>Its node's memory for key history, which a compaction frees.</summary>
-    public const Lack History = (Lack)4;
+    History = 4,
 }
 
 /// <summary>An in-sync member that is out of space.</summary>
@@ -57,7 +53,7 @@ internal readonly record struct SpaceReport(
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
         (Usage.Memory >= MaxMemory ? Lack.Memory : Lack.None)
-        | (HasExcessHistory ? Lacking.History : Lack.None)
+        | (HasExcessHistory ? Lack.History : Lack.None)
         | (DiskFull is not null || Usage.Checkpoint >= MaxCheckpoint ? Lack.Disk : Lack.None);
 
     /// <summary>The response to a write that does not fit; null if it fits. It is Busy, which clients retry, if the
@@ -71,7 +67,7 @@ internal readonly record struct SpaceReport(
         if (Shortage(reserved + space, others) is null)
         {
             return Usage.History - HistoryBesideQuota > MaxMemory - Usage.Memory - reserved - space
-                || HasExcessHistory || Array.Exists(others, static other => other.Lacks.HasFlag(Lacking.History))
+                || HasExcessHistory || Array.Exists(others, static other => other.Lacks.HasFlag(Lack.History))
                 ? (WriteStatus.Busy, WaitsForHistory)
                 : null;
         }
@@ -99,7 +95,7 @@ internal readonly record struct SpaceReport(
     /// <summary>For the status of any other node: why it is full; null if it is not.</summary>
     public string? DescribeNode() =>
         DiskFull is not null ? $"its disk is full: {DiskFull}"
-        : (Lacks & ~Lacking.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
+        : (Lacks & ~Lack.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
         : null;
 
     private (Lack Lack, string Reason)? Shortage(long space, MemberShortage[] others) =>

@@ -69,11 +69,8 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>Opens a session whose id is the uid of the entry.</summary>
-    public void Open(Uid uid) => Open(uid, 0);
-
-    /// <summary>R16: opens a session that a user owns.</summary>
-    internal void Open(Uid uid, long owner)
+    /// <summary>Opens a session whose id is the uid of the entry. R16: a user may own it.</summary>
+    public void Open(Uid uid, long owner = 0)
     {
         var session = new Session(uid.Value) { Used = uid.Value, Owner = owner };
         Add(session);

@@ -262,7 +262,7 @@ public sealed class QuotaSpec
     public void Writes_wait_while_an_in_sync_member_has_too_much_key_history()
     {
         var kit = Sequencer(log: 1);
-        kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1) with { Lacks = Lacking.History });
+        kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1) with { Lacks = Lack.History });
         kit.Submit(Ann, R(2)).Exactly(Refuses(Ann, R(2), WriteStatus.Busy, SpaceReport.WaitsForHistory));
         kit.Receive(2, Ack(kit, 2, round: 2, contiguous: 1));
         Assert.DoesNotContain(kit.Submit(Ann, R(2)), e => e is Effect.AnswerWrite);

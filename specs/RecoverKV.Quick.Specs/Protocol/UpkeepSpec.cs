@@ -132,7 +132,7 @@ public sealed class UpkeepSpec
     public void R13_history_is_halved_for_any_node_that_lacks_the_memory(bool isFollower)
     {
         var kit = Sequencer(log: 100);
-        if (isFollower) kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 100) with { Lacks = Lacking.History });
+        if (isFollower) kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 100) with { Lacks = Lack.History });
         else kit.Core.Grant(new(long.MaxValue, null) { HasExcessHistory = true });
         Assert.InRange(Assert.IsType<Compact>(Assert.Single(Proposed(kit.Run(120, 100, 2, 3)))).Revision, 48, 54);
     }

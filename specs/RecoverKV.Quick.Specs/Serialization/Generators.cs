@@ -174,15 +174,15 @@ internal static class Generators
                 Binds = r % 2 == 0,
             }),
         [typeof(HeartbeatAck)] = Gen.Select(
-            AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Select(Gen.Bool, Gen.Int),
+            AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Bool,
             Gen.Select(Gen.Int[0, 7], AMark, Gen.Int[0, 9], ATime),
             PeerMessage (e, r, n, c, u, h, o, l) =>
-                new HeartbeatAck(e, r, n, c, u, h, o.Item1, o.Item2, (Lack)l.Item1, l.Item2, l.Item3)
+                new HeartbeatAck(e, r, n, c, u, h, o, (Lack)l.Item1, l.Item2, l.Item3)
                 {
                     LeadCost = l.Item4,
                     WriteRate = n,
                     SlowUplink = r,
-                    IsReceiving = !o.Item1,
+                    IsReceiving = !o,
                     HasSlowSyncs = n % 2 == 0,
                 }),
         [typeof(ReadIndexRequest)] =

@@ -153,7 +153,6 @@ public class SchemaSpec
                     Contiguous = m.Contiguous.Value,
                     Highest = m.Highest.Value,
                     CutOff = m.CutOff,
-                    TicksLate = m.TicksLate,
                     Lacks = (int)m.Lacks,
                     MarkAt = m.Mark.At.Value,
                     MarkDigest = (long)m.Mark.Digest,
