@@ -59,11 +59,9 @@ internal sealed class NodeReport(
 
         return new ClusterView(
             id, view.Epoch.Value, core.KnownSequencer(now)?.Name, _listed.Members, limits.Key, limits.Value,
-            core.FoundedCluster, limits.Request, settings.FrameSize)
+            core.FoundedCluster, limits.Request, settings.FrameSize, core.CommonVersion, view.Roster?.Version ?? 0)
         {
-            CommonVersion = core.CommonVersion,
             Learners = _listed.Learners,
-            MembershipVersion = view.Roster?.Version ?? 0,
         };
     }
 

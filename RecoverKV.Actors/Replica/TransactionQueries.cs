@@ -66,8 +66,6 @@ internal sealed class TransactionQueries(KeyValueState state, AuditLog audit, IA
         TransactionQuery query, IActorRef sender, WriteStatus status, TransactionOutcome? outcome = null,
         Denial? denial = null) => sender.Tell(new TransactionReply(
             query.Id,
-            new WriteAnswer(0, 0, status, 0, [], denial?.Text, Transaction: outcome)
-            {
-                Error = denial?.Error ?? AccessError.None,
-            }));
+            new WriteAnswer(
+                0, 0, status, 0, [], denial?.Text, Transaction: outcome, Error: denial?.Error ?? AccessError.None)));
 }

@@ -22,11 +22,11 @@ internal static class RequestRules
         For<ScanRequest>(
             needs: _ => Requirement.Permissions, servedWhileClosed: _ => false, cluster: r => r.Cluster,
             refusal: (r, why, view) =>
-                new ScanReply(r.Id, why.Read, [], default, view, why.DenialText) { Error = why.Error }),
+                new ScanReply(r.Id, why.Read, [], default, view, why.DenialText, Error: why.Error)),
         For<LeaseRequest>(
             needs: _ => Requirement.Permissions, servedWhileClosed: _ => false, cluster: r => r.Cluster,
             refusal: (r, why, view) =>
-                new LeaseReply(r.Id, why.Read, [], view) { Error = why.Error, Text = why.DenialText }),
+                new LeaseReply(r.Id, why.Read, [], view, why.Error, why.DenialText)),
         For<WatchRequest>(
             needs: _ => Requirement.Permissions, servedWhileClosed: _ => false, cluster: r => r.Cluster,
             refusal: (r, why, view) => new WatchReplies([new WatchAnswer(r.Id, why.Watch, [], 0)], view)),
@@ -53,16 +53,16 @@ internal static class RequestRules
         For<BackupRequest>(
             needs: _ => Requirement.Backup, servedWhileClosed: _ => false, action: _ => "take a backup",
             refusal: (r, why, _) =>
-                why.IsDenial ? new BackupPart(r.Id, -1, default) { Error = why.Error, Text = why.Text } : null),
+                why.IsDenial ? new BackupPart(r.Id, -1, default, Error: why.Error, Text: why.Text) : null),
         For<CheckpointNode>(
             needs: _ => Requirement.Backup, servedWhileClosed: _ => false, action: _ => "write a checkpoint",
-            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text) { Error = why.Error }),
+            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text, why.Error)),
         For<StopNode>(
             needs: _ => Requirement.Root, servedWhileClosed: _ => true, action: _ => "stop this node",
-            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text) { Error = why.Error }),
+            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text, why.Error)),
         For<PartitionNode>(
             needs: _ => Requirement.Root, servedWhileClosed: _ => true, action: _ => "partition this node",
-            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text) { Error = why.Error }),
+            refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text, why.Error)),
         Open<ClusterViewRequest>(), Open<NodeStatusRequest>(), Open<LoginRequest>(), Open<UnknownMessage>(),
         Open<CancelWatch>(), Open<WatchProgressRequest>(), Open<WatchesResumed>(),
     ];

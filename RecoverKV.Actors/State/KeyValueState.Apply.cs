@@ -99,10 +99,8 @@ internal sealed partial class KeyValueState
         if (_keys.History.Last > point) History.Stamps.Add(++Revision, request);
         if (LacksHistory) CompactAll();
         var answer = new WriteAnswer(
-            request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)
-        {
-            Error = denial?.Error ?? AccessError.None,
-        };
+            request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome,
+            denial?.Error ?? AccessError.None);
         if (request.Session != OfSequencer) Sessions.Keep(answer);
         return answer;
     }

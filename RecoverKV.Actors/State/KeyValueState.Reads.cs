@@ -70,10 +70,9 @@ internal sealed partial class KeyValueState
     {
         if (request.History is { } history)
         {
-            return new ScanReply(request.Id, ReadStatus.Done, [], default, Uid: Applied.Value, Revision: Revision)
-            {
-                History = HistoryQueries.Answer(this, request.Range, history, maxBytes),
-            };
+            return new ScanReply(
+                request.Id, ReadStatus.Done, [], default, Uid: Applied.Value, Revision: Revision,
+                History: HistoryQueries.Answer(this, request.Range, history, maxBytes));
         }
 
         if (ScanCursor.Rest(request) is not { } rest)

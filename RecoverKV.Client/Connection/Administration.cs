@@ -198,7 +198,7 @@ internal sealed class Administration(
         for (var end = End(); clock() < end; maxBytes = Math.Min(maxBytes, BackupRequest.SmallPart))
         {
             if (await requests.AskAsync<BackupPart>(
-                map.Named(node), id => new BackupRequest(id, at, after) { MaxBytes = maxBytes },
+                map.Named(node), id => new BackupRequest(id, at, after, maxBytes),
                 deadline / BackupTries, cancellation).ConfigureAwait(false) is { } part)
                 return part.Error == AccessError.None
                     ? part

@@ -128,7 +128,7 @@ internal sealed class HistoryReader(Func<ScanRequest, CancellationToken, Task<Sc
     {
         cancellation.ThrowIfCancellationRequested();
         // A node of 0.5.0 ignores the query, and returns one key.
-        var request = new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: range) { History = query };
+        var request = new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: range, History: query);
         var reply = await read(request, cancellation).ConfigureAwait(false);
         var page = reply.History!;
         return (page, new HistoryResult([], More: false, reply.Revision, page.OldestRevision, page.OldestTime)

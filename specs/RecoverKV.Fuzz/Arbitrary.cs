@@ -64,8 +64,6 @@ internal sealed class Arbitrary(Prng random)
             Version { Uid: 0 } none => none with { Uid = 1 },
             LeaseRecord { CountedFrom: < 0 } lease => lease with { CountedFrom = 0 },
             Principal { Name.Length: > Principal.MaxNameBytes } user => user with { Name = Principal.Root },
-            ScanRequest scan when random.Chance(0.5) => scan with { History = (HistoryQuery)Of(typeof(HistoryQuery)) },
-            ScanReply page when random.Chance(0.5) => page with { History = (HistoryPage)Of(typeof(HistoryPage)) },
             var made => made,
         };
     }

@@ -12,11 +12,11 @@ internal sealed record Denial(AccessError Error, string Text)
     /// the user, so its refusal has no error for the audit log.</summary>
     public WriteAnswer To(WriteRequest request) => request.IsRelease
         ? new(request.Session, request.Number, WriteStatus.SessionUnknown, 0, [])
-        : new(request.Session, request.Number, WriteStatus.Invalid, 0, [], Text) { Error = Error };
+        : new(request.Session, request.Number, WriteStatus.Invalid, 0, [], Text, Error: Error);
 
-    public ReadAnswer To(Read read) => new(read.Id, ReadStatus.Invalid, [], 0, Text) { Error = Error };
+    public ReadAnswer To(Read read) => new(read.Id, ReadStatus.Invalid, [], 0, Text, Error);
 
-    public WatchAnswer ToWatch(long id) => new(id, WatchStatus.Invalid, [], 0, Text) { Error = Error };
+    public WatchAnswer ToWatch(long id) => new(id, WatchStatus.Invalid, [], 0, Text, Error);
 
     /// <summary>The reply to a request that is denied as a whole.</summary>
     public TReply To<TReply>(IClientMessage request) => (TReply)request.Refusal(AsRefusal())!;

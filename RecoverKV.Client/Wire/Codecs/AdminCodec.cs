@@ -52,7 +52,7 @@ internal static class AdminCodec
     internal static BackupRequest DecodeBackupRequest(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new BackupRequest(Id: m.Int(1), At: m.Int(2), After: m.Bytes(3)) { MaxBytes = m.Int32(4) };
+        return new BackupRequest(Id: m.Int(1), At: m.Int(2), After: m.Bytes(3), MaxBytes: m.Int32(4));
     }
 
     internal static WireWriter Encode(BackupPart part)
@@ -71,11 +71,9 @@ internal static class AdminCodec
     internal static BackupPart DecodeBackupPart(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new BackupPart(Id: m.Int(1), At: m.Int(2), Part: m.Bytes(3), Cluster: m.Id(4), FrameSize: m.Int32(5))
-        {
-            Error = m.Enum<AccessError>(6),
-            Text = m.OptionalString(7),
-        };
+        return new BackupPart(
+            Id: m.Int(1), At: m.Int(2), Part: m.Bytes(3), Cluster: m.Id(4), FrameSize: m.Int32(5),
+            m.Enum<AccessError>(6), Text: m.OptionalString(7));
     }
 
     internal static WireWriter Encode(AdminReply reply)
@@ -91,9 +89,6 @@ internal static class AdminCodec
     internal static AdminReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new AdminReply(Id: m.Int(1), Done: m.Bool(2), Text: m.OptionalString(3))
-        {
-            Error = m.Enum<AccessError>(4),
-        };
+        return new AdminReply(Id: m.Int(1), Done: m.Bool(2), Text: m.OptionalString(3), m.Enum<AccessError>(4));
     }
 }

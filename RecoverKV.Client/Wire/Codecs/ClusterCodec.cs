@@ -26,11 +26,10 @@ internal static class ClusterCodec
         return new ClusterView(
             Id: m.Int(1), Epoch: m.Int(2), Sequencer: m.OptionalString(3),
             Nodes: m.Messages(4, DecodeAddress, ClientLimits.Nodes), MaxKeyBytes: m.Int32(5), MaxValueBytes: m.Int32(6),
-            Cluster: m.Id(7), MaxWriteBytes: m.Int32(8), FrameBytes: m.Int32(9))
+            Cluster: m.Id(7), MaxWriteBytes: m.Int32(8), FrameBytes: m.Int32(9), CommonVersion: m.Int32(10),
+            MembershipVersion: m.Int(12))
         {
-            CommonVersion = m.Int32(10),
             Learners = m.Messages(11, DecodeAddress, ClientLimits.Nodes),
-            MembershipVersion = m.Int(12),
         };
     }
 
@@ -106,12 +105,8 @@ internal static class ClusterCodec
     private static NodeAddress DecodeAddress(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new NodeAddress(Node: m.String(1), Host: m.String(2), Port: m.Int32(3), InSync: m.Bool(4))
-        {
-            ReservedId = m.Int(5),
-            Replaces = m.OptionalString(6),
-            IsObserver = m.Bool(7),
-            Zone = m.String(8),
-        };
+        return new NodeAddress(
+            Node: m.String(1), Host: m.String(2), Port: m.Int32(3), InSync: m.Bool(4), ReservedId: m.Int(5),
+            Replaces: m.OptionalString(6), IsObserver: m.Bool(7), Zone: m.String(8));
     }
 }

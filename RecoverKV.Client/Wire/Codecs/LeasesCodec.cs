@@ -49,11 +49,7 @@ internal static class LeasesCodec
         var m = new WireMessage(encoded);
         return new LeaseReply(
             Id: m.Int(1), m.Enum<ReadStatus>(2), Leases: m.Messages(3, DecodeState, ClientLimits.BatchItems),
-            View: m.Message(4, ClusterCodec.DecodeView))
-        {
-            Error = m.Enum<AccessError>(5),
-            Text = m.OptionalString(6),
-        };
+            View: m.Message(4, ClusterCodec.DecodeView), m.Enum<AccessError>(5), Text: m.OptionalString(6));
     }
 
     private static LeaseState DecodeState(ReadOnlyMemory<byte> encoded)

@@ -146,6 +146,6 @@ internal static class ReadsCodec
             }
         }
 
-        return new ReadAnswer(id, status, versions, age, text) { Error = error };
+        return new ReadAnswer(id, status, versions, age, text, error);
     }
 }

@@ -26,10 +26,8 @@ internal static class ScanCodec
         var m = new WireMessage(encoded);
         return new ScanRequest(
             Id: m.Int(1), m.Enum<ReadConsistency>(2), Cursor: m.Bytes(3), MaxItems: m.Int32(4), Cluster: m.Id(5),
-            Range: m.Message(6, RangesCodec.ReadRange), Reverse: m.Bool(7), Query: m.Message(8, RangesCodec.ReadQuery))
-        {
-            History = m.Message(9, HistoryCodec.ReadQuery),
-        };
+            Range: m.Message(6, RangesCodec.ReadRange), Reverse: m.Bool(7), Query: m.Message(8, RangesCodec.ReadQuery),
+            History: m.Message(9, HistoryCodec.ReadQuery));
     }
 
     internal static WireWriter Encode(ScanReply reply)
@@ -70,11 +68,8 @@ internal static class ScanCodec
         return new ScanReply(
             Id: m.Int(1), m.Enum<ReadStatus>(2), Items: m.Messages(3, DecodeItem, ClientLimits.ScanItems),
             Next: m.Bytes(4), View: m.Message(5, ClusterCodec.DecodeView), Text: m.OptionalString(6), Uid: m.Int(7),
-            Revision: m.Int(8), Count: m.Int(9))
-        {
-            Error = m.Enum<AccessError>(10),
-            History = m.Message(11, HistoryCodec.ReadPage),
-        };
+            Revision: m.Int(8), Count: m.Int(9), m.Enum<AccessError>(10),
+            History: m.Message(11, HistoryCodec.ReadPage));
     }
 
     private static ScanItem DecodeItem(ReadOnlyMemory<byte> encoded)

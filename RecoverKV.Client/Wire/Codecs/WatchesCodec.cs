@@ -101,7 +101,7 @@ internal static class WatchesCodec
             }
         }
 
-        return new WatchAnswer(id, status, changes is null ? [] : changes, revision, text) { Error = error };
+        return new WatchAnswer(id, status, changes is null ? [] : changes, revision, text, error);
     }
 
     private static WatchChange DecodeChange(ReadOnlyMemory<byte> encoded)

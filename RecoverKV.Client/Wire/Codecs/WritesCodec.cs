@@ -177,9 +177,6 @@ internal static class WritesCodec
             }
         }
 
-        return new WriteAnswer(session, number, status, uid, previous, text, omitted, revision, transaction)
-        {
-            Error = error,
-        };
+        return new WriteAnswer(session, number, status, uid, previous, text, omitted, revision, transaction, error);
     }
 }

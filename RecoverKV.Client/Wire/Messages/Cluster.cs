@@ -21,21 +21,15 @@ internal sealed record ClusterViewRequest(long Id) : IClientMessage;
 /// <param name="Host">Host of its configured address.</param>
 /// <param name="Port">Port of its configured address.</param>
 /// <param name="InSync">Whether the view counts it as in-sync: worth asking for linearizable reads.</param>
-internal sealed record NodeAddress(string Node, string Host, int Port, bool InSync)
+/// <param name="ReservedId">The id that etcd's clients were given when the address was reserved without a name;
+/// otherwise 0.</param>
+/// <param name="Replaces">The member whose place this learner will take; null if there is none.</param>
+/// <param name="IsObserver">Whether it is a learner that serves clients and is not promoted.</param>
+/// <param name="Zone">Its zone; empty if it has none, or if the sender does not know it.</param>
+internal sealed record NodeAddress(
+    string Node, string Host, int Port, bool InSync, long ReservedId = 0, string? Replaces = null,
+    bool IsObserver = false, string Zone = "")
 {
-    /// <summary>The id that etcd's clients were given when the address was reserved without a name; otherwise
-    /// 0.</summary>
-    internal long ReservedId { get; init; }
-
-    /// <summary>The member whose place this learner will take; null if there is none.</summary>
-    internal string? Replaces { get; init; }
-
-    /// <summary>Whether it is a learner that serves clients and is not promoted.</summary>
-    internal bool IsObserver { get; init; }
-
-    /// <summary>Its zone; empty if it has none, or if the sender does not know it.</summary>
-    internal string Zone { get; init; } = "";
-
     /// <summary>Its address as "host:port".</summary>
     internal string Endpoint => FormattableString.Invariant($"{Host}:{Port}");
 
@@ -60,20 +54,17 @@ internal sealed record NodeAddress(string Node, string Host, int Port, bool InSy
 /// <param name="FrameBytes">The largest frame that the nodes take: a message and what is around it
 /// (<see cref="ClientLimits.FrameOverhead"/>); 0 from builds that did not say it, where it is
 /// <see cref="ClientLimits.FrameBytes"/>.</param>
+/// <param name="CommonVersion">The peer protocol version that all nodes are known to support; 0 if the sender does not
+/// know. Only a node that has been the sequencer does.</param>
+/// <param name="MembershipVersion">Counts requested changes and completed replacements; 0 while the configuration lists
+/// the nodes.</param>
 internal sealed record ClusterView(
     long Id, long Epoch, string? Sequencer, IReadOnlyList<NodeAddress> Nodes, int MaxKeyBytes, int MaxValueBytes,
-    Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage
+    Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0, int CommonVersion = 0,
+    long MembershipVersion = 0) : IClientMessage
 {
-    /// <summary>The peer protocol version that all nodes are known to support; 0 if the sender does not know. Only a
-    /// node that has been the sequencer does.</summary>
-    internal int CommonVersion { get; init; }
-
     /// <summary>The nodes that do not vote: observers, and nodes that have been added and are catching up.</summary>
-    internal IReadOnlyList<NodeAddress> Learners { get; init; } = [];
-
-    /// <summary>Counts requested changes and completed replacements; 0 while the configuration lists the
-    /// nodes.</summary>
-    internal long MembershipVersion { get; init; }
+    public IReadOnlyList<NodeAddress> Learners { get; init; } = [];
 
     /// <summary>The members, then the learners.</summary>
     internal IEnumerable<NodeAddress> AllNodes => Nodes.Concat(Learners);
@@ -117,14 +108,12 @@ internal sealed record CheckpointNode(long Id) : IClientMessage;
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
 /// <param name="At">The uid of the checkpoint; -1 for the one that there is.</param>
 /// <param name="After">Where the part before ended, as its answer says; empty for the first.</param>
-internal sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage
+/// <param name="MaxBytes">The largest part that the client wants, with the keys in stored rows. With 0, it gets a
+/// <see cref="SmallPart"/> with single keys.</param>
+internal sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After, int MaxBytes = 0) : IClientMessage
 {
     /// <summary>The size of a part that neither a slow link nor the node's other clients wait long for.</summary>
     internal const int SmallPart = 128 * 1024;
-
-    /// <summary>The largest part that the client wants, with the keys in stored rows. With 0, it gets a
-    /// <see cref="SmallPart"/> with single keys.</summary>
-    internal int MaxBytes { get; init; }
 }
 
 /// <summary>The answer to <see cref="BackupRequest"/>.</summary>
@@ -134,30 +123,20 @@ internal sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> Afte
 /// begins.</param>
 /// <param name="Cluster">Whose it is.</param>
 /// <param name="FrameSize">The largest message of that store, in bytes.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
+/// <param name="Text">The same in one line.</param>
 internal sealed record BackupPart(
-    long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0) : IClientMessage, IReply
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-
-    /// <summary>The same in one line.</summary>
-    internal string? Text { get; init; }
-
-    AccessError IReply.Error => Error;
-}
+    long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0,
+    AccessError Error = AccessError.None, string? Text = null) : IClientMessage, IReply;
 
 /// <summary>The answer to <see cref="StopNode"/>, <see cref="PartitionNode"/> and
 /// <see cref="CheckpointNode"/>.</summary>
 /// <param name="Id">The id of the request.</param>
 /// <param name="Done">Whether it was done, or is under way.</param>
 /// <param name="Text">Why not, or what was done, in one line.</param>
-internal sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage, IReply
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-
-    AccessError IReply.Error => Error;
-}
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
+internal sealed record AdminReply(
+    long Id, bool Done, string? Text = null, AccessError Error = AccessError.None) : IClientMessage, IReply;
 
 /// <summary>
 /// What <c>ClientCodec</c> makes of a message whose manifest this version does not know, so that the receiver can say

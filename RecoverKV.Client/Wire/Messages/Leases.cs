@@ -26,14 +26,8 @@ internal sealed record LeaseRequest(
 /// <param name="Status"><see cref="ReadStatus.NotAlive"/>: this node does not lead, or not surely.</param>
 /// <param name="Leases">For each that was asked for, in their order; of a list those that there are.</param>
 /// <param name="View">Where to go instead, or whose store it is.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
+/// <param name="Text">The same in one line.</param>
 internal sealed record LeaseReply(
-    long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null) : IClientMessage, IReply
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-
-    /// <summary>The same in one line.</summary>
-    internal string? Text { get; init; }
-
-    AccessError IReply.Error => Error;
-}
+    long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null,
+    AccessError Error = AccessError.None, string? Text = null) : IClientMessage, IReply;

@@ -49,12 +49,10 @@ internal enum ReadStatus
 /// word of the sequencer; -1 if it has had none since it started.
 /// </param>
 /// <param name="Text">What is wrong with the request, if <see cref="ReadStatus.Invalid"/>.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
 internal sealed record ReadAnswer(
-    long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null)
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-}
+    long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null,
+    AccessError Error = AccessError.None);
 
 /// <summary>Answers to reads of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>
@@ -76,14 +74,11 @@ internal sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterVie
 /// <param name="Reverse">Whether the last key comes first; the same for each page.</param>
 /// <param name="Query">What else is asked: a revision, bounds of revisions, only keys, only their number. Its range,
 /// limit and order are not for scans; the same for each page.</param>
+/// <param name="History">Asks for the history of the range instead of its keys.</param>
 internal sealed record ScanRequest(
     long Id, ReadConsistency Consistency, ReadOnlyMemory<byte> Cursor, int MaxItems, Guid Cluster = default,
-    KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null)
-    : IClientMessage
-{
-    /// <summary>Asks for the history of the range instead of its keys.</summary>
-    internal HistoryQuery? History { get; init; }
-}
+    KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null,
+    HistoryQuery? History = null) : IClientMessage;
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Id">The id of the request.</param>
@@ -99,15 +94,9 @@ internal sealed record ScanRequest(
 /// <see cref="ReadStatus.Compacted"/> the first that history has.</param>
 /// <param name="Count">How many keys there are in the part of the range that this page went through, if only that was
 /// asked.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
+/// <param name="History">The page of the history, if it was asked for and the node supports that.</param>
 internal sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
-    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage, IReply
-{
-    /// <summary>The page of the history, if it was asked for and the node supports that.</summary>
-    internal HistoryPage? History { get; init; }
-
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-
-    AccessError IReply.Error => Error;
-}
+    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0, AccessError Error = AccessError.None,
+    HistoryPage? History = null) : IClientMessage, IReply;

@@ -63,12 +63,10 @@ internal readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = 
 /// <param name="Revision">All changes up to this revision have been told. Those above it in <paramref name="Changes"/>
 /// are not all of their revision yet.</param>
 /// <param name="Text">What is wrong, if <see cref="WatchStatus.Invalid"/>.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
 internal sealed record WatchAnswer(
-    long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null)
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-}
+    long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null,
+    AccessError Error = AccessError.None);
 
 /// <summary>What a node tells one client of its watches.</summary>
 /// <param name="Answers">At least one.</param>

@@ -140,13 +140,11 @@ internal enum WriteStatus
 /// <param name="Revision">The revision that the write made, or that it found if it changed nothing; 0 if it did not
 /// commit, and from builds that did not tell.</param>
 /// <param name="Transaction">How the transaction went, if it was one.</param>
+/// <param name="Error">Why it was refused, if users and roles are the reason.</param>
 internal sealed record WriteAnswer(
     long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
-    bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null)
-{
-    /// <summary>Why it was refused, if users and roles are the reason.</summary>
-    internal AccessError Error { get; init; }
-}
+    bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null,
+    AccessError Error = AccessError.None);
 
 /// <summary>Answers to requests of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>

@@ -16,11 +16,7 @@ namespace RecoverKV.Specs.Client;
 internal static class Canonical
 {
     // Fields of the schema that are internal in the records.
-    private static readonly string[] InternalFields =
-    [
-        "Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal",
-        "History", "Time", "MaxBytes",
-    ];
+    private static readonly string[] InternalFields = ["Principal", "Time"];
 
     internal static string Text(object? value, Type? declared = null) => value switch
     {
