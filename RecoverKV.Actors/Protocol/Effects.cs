@@ -61,12 +61,9 @@ internal abstract record Effect
     /// <summary>Answer a read.</summary>
     public sealed record AnswerRead(ICaller Caller, ReadAnswer Answer) : Effect;
 
-    /// <summary>Answer a scan.</summary>
-    public sealed record AnswerScan(ICaller Caller, ScanReply Reply) : Effect
-    {
-        /// <summary>R13: the request, if it reads the key history, which the host may extend.</summary>
-        internal ScanRequest? HistoryRequest { get; init; }
-    }
+    /// <summary>Answer a scan. R13: it has the request if that reads the key history, which the host may
+    /// extend.</summary>
+    public sealed record AnswerScan(ICaller Caller, ScanReply Reply, ScanRequest? HistoryRequest = null) : Effect;
 
     /// <summary>Answer a question about leases.</summary>
     public sealed record AnswerLeases(ICaller Caller, LeaseReply Reply) : Effect;
@@ -119,29 +116,9 @@ internal abstract record Effect
     /// <summary>R8: the replica has left gracefully; its process may end.</summary>
     public sealed record Left : Effect;
 
-    /// <summary>Log a problem that only an operator can solve. Warnings with the same text are equal.</summary>
-    public sealed record Warning(string Text) : Effect
-    {
-        /// <summary>The event in the catalogue. The core always sets it.</summary>
-        internal LogEventType Event { get; init; } = null!;
+    /// <summary>Log a problem that only an operator can solve.</summary>
+    public sealed record Warning(LogEventType Event, string Text) : Effect;
 
-        /// <inheritdoc/>
-        public bool Equals(Warning? other) => Text == other?.Text;
-
-        /// <inheritdoc/>
-        public override int GetHashCode() => Text.GetHashCode(StringComparison.Ordinal);
-    }
-
-    /// <summary>Log a normal event. Notices with the same text are equal.</summary>
-    public sealed record Notice(string Text) : Effect
-    {
-        /// <summary>The event in the catalogue. The core always sets it.</summary>
-        internal LogEventType Event { get; init; } = null!;
-
-        /// <inheritdoc/>
-        public bool Equals(Notice? other) => Text == other?.Text;
-
-        /// <inheritdoc/>
-        public override int GetHashCode() => Text.GetHashCode(StringComparison.Ordinal);
-    }
+    /// <summary>Log a normal event.</summary>
+    public sealed record Notice(LogEventType Event, string Text) : Effect;
 }

@@ -63,7 +63,7 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>Asks the host to log an event.</summary>
     public void Log(LogEventType type, string text) =>
-        Emit(type.IsProblem ? new Effect.Warning(text) { Event = type } : new Effect.Notice(text) { Event = type });
+        Emit(type.IsProblem ? new Effect.Warning(type, text) : new Effect.Notice(type, text));
 
     /// <summary>Sends a message to a node. A replica handles its messages to itself at the end of the input, like those
     /// of any other.</summary>

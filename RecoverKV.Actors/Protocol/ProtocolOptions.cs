@@ -17,15 +17,15 @@ internal sealed record ProtocolOptions
 
     /// <summary>R15: the addresses of the configured nodes, as "host:port". The first membership change records
     /// them.</summary>
-    internal IReadOnlyDictionary<NodeId, string> Addresses { get; init; } = new Dictionary<NodeId, string>();
+    public IReadOnlyDictionary<NodeId, string> Addresses { get; init; } = new Dictionary<NodeId, string>();
 
     /// <summary>R15: whether this node joins a running cluster. It then never helps to form a first view, and
     /// <see cref="Nodes"/> holds only itself.</summary>
-    internal bool IsJoining { get; init; }
+    public bool IsJoining { get; init; }
 
     /// <summary>The addresses of the node's contacts, if all that responded at its start are in another cluster than
     /// its data.</summary>
-    internal string[] ForeignContacts { get; init; } = [];
+    public string[] ForeignContacts { get; init; } = [];
 
     /// <summary>R12: the store that the data folder belongs to; empty while it knows none.</summary>
     public Guid Cluster { get; init; }
@@ -63,38 +63,38 @@ internal sealed record ProtocolOptions
 
     /// <summary>R5: the shortest read lease that a replica asks for. With zero, it always keeps one of
     /// <see cref="Lease"/>.</summary>
-    internal TimeSpan ShortLease { get; init; }
+    public TimeSpan ShortLease { get; init; }
 
     /// <summary>R5: whether this replica takes no read lease, so that a majority confirms each of its reads.</summary>
-    internal bool ReadsByMajority { get; init; } = true;
+    public bool ReadsByMajority { get; init; } = true;
 
     internal bool HasLongLeases => ShortLease == TimeSpan.Zero && !ReadsByMajority;
 
     /// <summary>R8: the shortest time for which a silent member may hold up a commit; zero for
     /// <see cref="SilenceLimit"/>.</summary>
-    internal TimeSpan DropAfter { get; init; }
+    public TimeSpan DropAfter { get; init; }
 
     /// <summary>R18: the time between the heartbeats of a view that rests; zero if none does.</summary>
-    internal TimeSpan RestInterval { get; init; }
+    public TimeSpan RestInterval { get; init; }
 
     /// <summary>R18: for how long a call keeps a view from resting.</summary>
-    internal TimeSpan RestAfter { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan RestAfter { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>R18: which nodes are alive or late; null if the replica has only its own messages to go by.</summary>
-    internal INodeLiveness? Liveness { get; init; }
+    public INodeLiveness? Liveness { get; init; }
 
     /// <summary>R18: the longest time between ticks, and so between heartbeats, while nodes are late. It keeps a
     /// replica in service that does not know of their lateness.</summary>
     internal TimeSpan LateTick => Times.Min(Lease / 4, 2.5 * HeartbeatInterval);
 
     /// <summary>R18: bounds the campaigns of a node's replicas; null for no bound.</summary>
-    internal Elections.ICampaignLimit? Campaigns { get; init; }
+    public Elections.ICampaignLimit? Campaigns { get; init; }
 
     /// <summary>R8: by how much a member may delay a write beyond a majority, on average, and stay in-sync.</summary>
-    internal TimeSpan ToleratedDelay { get; init; } = TimeSpan.FromMilliseconds(30);
+    public TimeSpan ToleratedDelay { get; init; } = TimeSpan.FromMilliseconds(30);
 
     /// <summary>The largest request whose copies fit into the node's memory.</summary>
-    internal long MaxWriteBytes { get; init; } = long.MaxValue;
+    public long MaxWriteBytes { get; init; } = long.MaxValue;
 
     /// <summary>R8: the time over which delays are averaged, and the unit of the pauses between view changes.</summary>
     internal TimeSpan Window => Times.Max(SilenceLimit, 10 * HeartbeatInterval);
@@ -135,7 +135,7 @@ internal sealed record ProtocolOptions
 
     /// <summary>Writes up to this size may exceed <see cref="WaitingBytes"/> by as much again, so that large ones do
     /// not keep them out.</summary>
-    internal int SmallWriteBytes { get; init; }
+    public int SmallWriteBytes { get; init; }
 
     /// <summary>Most reads that wait for a commit.</summary>
     public int WaitingReads { get; init; } = 64 * 1024;
@@ -144,13 +144,13 @@ internal sealed record ProtocolOptions
     public long WaitingReadBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>R9: the bounds of the sessions. Not for nodes to choose.</summary>
-    internal SessionLimits Sessions { get; init; } = SessionLimits.Standard;
+    public SessionLimits Sessions { get; init; } = SessionLimits.Standard;
 
     /// <summary>R9: the initial <see cref="SessionTable.MemoryLimit"/>.</summary>
-    internal long ResultBytes { get; init; } = long.MaxValue;
+    public long ResultBytes { get; init; } = long.MaxValue;
 
     /// <summary>R6: how rough the index of facts may be. Not for nodes to choose.</summary>
-    internal long PieceBytes { get; init; } = FactIndex.PieceBytes;
+    public long PieceBytes { get; init; } = FactIndex.PieceBytes;
 
     /// <summary>Most entries of one <see cref="Entries"/> message.</summary>
     public int FetchEntries { get; init; } = 2048;
@@ -162,14 +162,14 @@ internal sealed record ProtocolOptions
     public int FetchesInFlight { get; init; } = 4;
 
     /// <summary>The smallest <see cref="Pace.FlowWindow"/>: a quarter of a second at 1 Mbit/s.</summary>
-    internal long MinWindowBytes { get; init; } = 32 * 1024;
+    public long MinWindowBytes { get; init; } = 32 * 1024;
 
     /// <summary>Whether a message is arriving from a node that takes long on its link; null if the host cannot
     /// tell.</summary>
-    internal Func<NodeId, bool>? IsDelivering { get; init; }
+    public Func<NodeId, bool>? IsDelivering { get; init; }
 
     /// <summary>R8: keeps <see cref="Pace.SlowUplink.Rate"/> across the restart that ends a state transfer.</summary>
-    internal System.Runtime.CompilerServices.StrongBox<long>? SlowUplink { get; init; }
+    public System.Runtime.CompilerServices.StrongBox<long>? SlowUplink { get; init; }
 
     /// <summary>R11: this replica's disk takes the place of one that had lost its data. So there was a store, and the
     /// replica helps nobody to begin another one.</summary>
@@ -185,10 +185,10 @@ internal sealed record ProtocolOptions
 
     /// <summary>About the most bytes of entries that a replica which is catching up holds above a gap, and the most
     /// that wait for its disk.</summary>
-    internal long CatchUpBytes { get; init; } = 256 * 1024 * 1024;
+    public long CatchUpBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>R14: the most bytes of all watches, with the bounds of their ranges.</summary>
-    internal long WatchBytes { get; init; } = 256 * 1024 * 1024;
+    public long WatchBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>R10: about how many bytes of committed entries the journal keeps behind a checkpoint, for
     /// peers.</summary>
@@ -207,22 +207,22 @@ internal sealed record ProtocolOptions
 
     /// <summary>R13: history beyond this size counts toward <see cref="MemoryQuota"/> until it is compacted. A large
     /// deletion would otherwise let the same memory be filled twice.</summary>
-    internal long HistoryBesideQuota { get; init; } = long.MaxValue;
+    public long HistoryBesideQuota { get; init; } = long.MaxValue;
 
     /// <summary>R13: the host's time of day, in Unix seconds, for the stamps of revisions; null for none.</summary>
-    internal Func<uint>? WallClock { get; init; }
+    public Func<uint>? WallClock { get; init; }
 
     /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
-    internal int DeletesPerStep { get; init; } = 512;
+    public int DeletesPerStep { get; init; } = 512;
 
     /// <summary>R15: whether the host finds the peers by itself, so that the roster's addresses only guide clients and
     /// a wrong one cuts no node off.</summary>
-    internal bool HostFindsPeers { get; init; }
+    public bool HostFindsPeers { get; init; }
 
-    internal Remedies Remedies { get; init; } = Remedies.OfCluster;
+    public Remedies Remedies { get; init; } = Remedies.OfCluster;
 
     /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
-    internal int IdleRoundsPerSlice { get; init; } = 1;
+    public int IdleRoundsPerSlice { get; init; } = 1;
 
     /// <summary>The limits of requests.</summary>
     internal RequestLimits RequestLimits => new(MaxRequestBytes, MaxKeyBytes, MaxValueBytes, MaxTransactionOperations);

@@ -97,7 +97,7 @@ internal sealed class ClientRequests
             case Effect.AnswerScan { HistoryRequest.History.AsWriter: true } scan:
                 _callers.Send(scan.Caller, scan.Reply, _gateway, isAudited: false);
                 break;
-            case Effect.AnswerScan(var caller, var page): SendPage(caller, page); break;
+            case Effect.AnswerScan(var caller, var page, _): SendPage(caller, page); break;
             default:
                 return false;
         }

@@ -114,10 +114,8 @@ internal sealed class ReadService(
     private void Answer(ICaller caller, ReadAnswer answer) => context.Emit(new Effect.AnswerRead(caller, answer));
 
     private void Answer(ICaller caller, ScanRequest scan) => context.Emit(
-        new Effect.AnswerScan(caller, _queries.Answer(caller.Share.Principal, scan))
-        {
-            HistoryRequest = scan.History is null ? null : scan,
-        });
+        new Effect.AnswerScan(
+            caller, _queries.Answer(caller.Share.Principal, scan), scan.History is null ? null : scan));
 
     private void Refuse(ICaller caller, ScanRequest scan, ReadStatus status, string? text = null) =>
         context.Emit(new Effect.AnswerScan(caller, new ScanReply(scan.Id, status, [], default, Text: text)));

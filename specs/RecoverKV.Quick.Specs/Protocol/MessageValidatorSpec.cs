@@ -1,4 +1,5 @@
 using CsCheck;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Specs.Serialization;
 using static RecoverKV.Specs.Protocol.Given;
@@ -81,7 +82,7 @@ public sealed class MessageValidatorSpec
     {
         var kit = Follower(2, log: 3, committed: 3);
         kit.Receive(Member(9), new Fetch(E(1), 1, Range(1, 2)))
-            .Exactly(new Effect.Warning($"{Member(9)} is not in recoverkv.members"));
+            .Exactly(new Effect.Warning(LogEvents.PeerMismatch, $"{Member(9)} is not in recoverkv.members"));
         kit.Receive(Member(9), new RequestPromise(E(9), E(1))).Nothing();
         Assert.Equal(E(1), kit.Core.PromisedEpoch);
     }

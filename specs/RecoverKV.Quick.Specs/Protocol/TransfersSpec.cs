@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Simulation.Bugs;
@@ -363,6 +364,7 @@ public sealed class TransfersSpec
         kit.Receive(1, new Compacted(E(1), 1, U(8))).Exactly(To(2, new Fetch(E(1), 2, Range(3, 9))));
         kit.Receive(2, new Compacted(E(1), 2, U(7))).Exactly(
             new Effect.Warning(
+                LogEvents.StateTransferRestarted,
                 $"{Member(3)} restarts its state transfer from nothing, because no peer can continue its copy of the "
                 + "state at uid 7"),
             Asks(2, 3, null));
