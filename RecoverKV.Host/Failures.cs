@@ -35,7 +35,7 @@ internal static class Failures
     };
 
     /// <summary>What to tell the person: one line, without a stack trace.</summary>
-    public static string Describe(Exception failure) => FailureText.OneLine(failure switch
+    public static string Describe(Exception failure) => Printable.Line(failure switch
     {
         _ when FailureText.Lack(failure) is { } lack => lack,
         InvalidRequestException => $"invalid request: {failure.Message}",

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host;
 
@@ -28,7 +28,7 @@ internal static class RawArguments
             var bytes = commandLine[word];
             if (!Utf8.IsValid(bytes))
                 throw new UsageException(
-                    $"the argument \"{FailureText.OneLine(Encoding.UTF8.GetString(bytes))}\" is not valid UTF-8; pass "
+                    $"the argument \"{Printable.Line(Encoding.UTF8.GetString(bytes))}\" is not valid UTF-8; pass "
                     + "binary keys and values with --hex or --base64, or read the value from a file with --file");
         }
     }

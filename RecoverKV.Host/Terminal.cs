@@ -1,5 +1,6 @@
 using System.Text;
 using RecoverKV.Actors.Output;
+using RecoverKV.Client;
 using Spectre.Console;
 
 namespace RecoverKV.Host;
@@ -34,7 +35,7 @@ internal sealed class Terminal
     /// <summary>Standard output without escaping, for the program's own colors and cursor movements.</summary>
     public TextWriter Screen { get; }
 
-    /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="FailureText.OneLine"/>.</summary>
+    /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="Printable.Line"/>.</summary>
     public TextWriter Error { get; }
 
     /// <summary>Writes a line of a node's log to standard error, and throws if that fails.</summary>

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using RecoverKV.Client.Network;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.Logs;
 
@@ -65,8 +65,8 @@ internal static class LogLines
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    /// <summary>Replaces line breaks with spaces and other control characters with question marks.</summary>
-    public static string OneLine(string text) => LogSanitizer.Clean(text.ReplaceLineEndings(" "), MaxLength);
+    /// <summary>Replaces line breaks with spaces, and escapes other control characters.</summary>
+    public static string OneLine(string text) => Printable.Excerpt(text.ReplaceLineEndings(" "), MaxLength);
 
     private static string Time(LoggedEvent entry) =>
         entry.Time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

@@ -1,4 +1,4 @@
-using RecoverKV.Client.Network;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.Logs;
 
@@ -16,6 +16,6 @@ internal sealed class RateLimitedLog(Action<LoggedEvent> log)
         var now = Environment.TickCount64;
         var last = Interlocked.Read(ref _last);
         if (now - last >= Between && Interlocked.CompareExchange(ref _last, now, last) == last)
-            log(new LoggedEvent(type, LogSanitizer.Clean(message, 500)) { Exception = exception });
+            log(new LoggedEvent(type, Printable.Excerpt(message, 500)) { Exception = exception });
     }
 }

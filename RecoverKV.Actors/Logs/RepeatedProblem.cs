@@ -1,4 +1,4 @@
-using RecoverKV.Client.Network;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.Logs;
 
@@ -20,6 +20,6 @@ internal sealed class RepeatedProblem(LogEventType type, Action<LoggedEvent> log
             _logged = (problem, now);
         }
 
-        log(new LoggedEvent(type, LogSanitizer.Clean(problem, MaxLength)));
+        log(new LoggedEvent(type, Printable.Excerpt(problem, MaxLength)));
     }
 }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -98,7 +99,7 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
 
     /// <summary>A peer was refused, or refused this node.</summary>
     public void Refused(string why) =>
-        Volatile.Write(ref _refusal, new Refusing(LogSanitizer.Clean(why, 500), Environment.TickCount64));
+        Volatile.Write(ref _refusal, new Refusing(Printable.Excerpt(why, 500), Environment.TickCount64));
 
     /// <summary>The gateway is there.</summary>
     public void Open(IActorRef gateway) => _gateway.TrySetResult(gateway);

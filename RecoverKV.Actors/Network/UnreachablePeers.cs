@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -28,7 +29,7 @@ internal sealed class UnreachablePeers(Func<long> clock)
     {
         var cause = failure is OperationCanceledException
             ? "the connection attempt timed out"
-            : LogSanitizer.Clean(failure.Message.TrimEnd('.'), MaxCauseLength);
+            : Printable.Excerpt(failure.Message.TrimEnd('.'), MaxCauseLength);
         lock (_gate)
         {
             var now = clock();

@@ -3,7 +3,6 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Pool;
 
@@ -121,7 +120,7 @@ internal sealed class Joiner(
     private void Report(string problem)
     {
         if (HasView) return;
-        context.JoinProblem = $"cannot join: {LogSanitizer.Clean(problem, 900)}";
+        context.JoinProblem = $"cannot join: {Printable.Excerpt(problem, 900)}";
         if (Environment.TickCount64 >= _quietUntil) _problems.Report($"Cannot join the cluster yet: {problem}");
     }
 }

@@ -5,8 +5,8 @@ using Akka.Cluster;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using Member = RecoverKV.Actors.Configuration.Member;
 using ClusterMember = Akka.Cluster.Member;
 
@@ -100,7 +100,7 @@ internal sealed class PoolSystem : IAsyncDisposable
 
     private static string EndpointOf(Address address) => $"{address.Host}:{address.Port}";
 
-    private static string RoleOf(ClusterMember member, string prefix) => LogSanitizer.Clean(
+    private static string RoleOf(ClusterMember member, string prefix) => Printable.Excerpt(
         member.Roles.FirstOrDefault(role => role.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..] ?? "",
         MaxRoleLength);
 }

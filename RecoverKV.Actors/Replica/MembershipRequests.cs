@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -51,5 +52,5 @@ internal static class MembershipRequests
         ? null
         : $"{Quote(name)} is not a node name (1 to 32 letters, digits, - and _)";
 
-    private static string Quote(string text) => $"'{LogSanitizer.Clean(text, MaxQuoted)}'";
+    private static string Quote(string text) => $"'{Printable.Excerpt(text, MaxQuoted)}'";
 }

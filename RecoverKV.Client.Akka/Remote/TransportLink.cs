@@ -85,14 +85,14 @@ internal sealed class TransportLink : AssociationHandle, ILinkListener
         {
             var frame = new WireMessage(greeting);
             if (frame.OptionalString(Refusal) is { } reason)
-                return $"the node refuses this client: {LogSanitizer.Clean(reason, 500)}";
+                return $"the node refuses this client: {Printable.Excerpt(reason, 500)}";
             // The address in the handshake of the command. Akka drops the messages for any other one.
             var own = new WireMessage(new WireMessage(new WireMessage(frame.Bytes(Instruction)).Bytes(2)).Bytes(1));
             var (host, port) = (own.String(2), own.Int(3));
             if (port == 0) return otherPort;
             return port == RemoteAddress.Port && host.Equals(RemoteAddress.Host, StringComparison.OrdinalIgnoreCase)
                 ? null
-                : $"the node's address is {LogSanitizer.Clean(host, 300)}:{port}; spell it so, or set "
+                : $"the node's address is {Printable.Excerpt(host, 300)}:{port}; spell it so, or set "
                     + "recoverkv.actors.public-host and public-port";
         }
         catch (FormatException)

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using Body = RecoverKV.Client.Akka.Serialization.Proto.Request.BodyOneofCase;
 
 namespace RecoverKV.Client.Akka.Serialization;
@@ -97,7 +96,7 @@ internal static class RequestCodec
         Body.NodeProbe => new NodeProbe(),
         Body.WatchAck => WatchAck.Instance,
         Body.WatchCancel => WatchCancel.Instance,
-        Body.Unreadable => new UnreadableRequest(LogSanitizer.Clean(request.Unreadable, 300)),
+        Body.Unreadable => new UnreadableRequest(Printable.Excerpt(request.Unreadable, 300)),
         _ => new UnreadableRequest("This node does not know the request. It may be from a newer release."),
     };
 

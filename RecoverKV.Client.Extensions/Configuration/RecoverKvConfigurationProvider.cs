@@ -5,7 +5,6 @@ using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Extensions.Views;
 using RecoverKV.Client.Health;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -57,7 +56,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         if (source.LoggerFactory is { } loggers) LogTo(loggers);
         _client = ClusterLog.Connect("configuration", source.Connection, _clientLog);
         _state = new PartState(
-            PartRegistry.Of(this), $"configuration under {LogSanitizer.Clean(_prefix.ToString(), 200)}", Problem,
+            PartRegistry.Of(this), $"configuration under {Printable.Excerpt(_prefix.ToString(), 200)}", Problem,
             status => ClusterLog.StateChanged(_logger, status));
     }
 
@@ -173,7 +172,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
 #pragma warning restore CA1031
             {
                 _progress.Report(WatchOptions.NotServed);
-                _failure = LogSanitizer.Clean(e.Message, 2000);
+                _failure = Printable.Excerpt(e.Message, 2000);
                 _firstRead.TrySetResult(e);
                 if (e is AccessDeniedException) delay = RefusalDelay;
                 if (!end.IsCancellationRequested) ClusterLog.ConfigurationInterrupted(_logger, _prefix, e.Message);
@@ -254,7 +253,7 @@ internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, ID
         }
 
         var rejected = Check(data);
-        var change = $"Revision {revision} of the configuration under {LogSanitizer.Clean($"{_prefix}", 200)}";
+        var change = $"Revision {revision} of the configuration under {Printable.Excerpt($"{_prefix}", 200)}";
         lock (_gate)
         {
             if (revision < _revision) return null;

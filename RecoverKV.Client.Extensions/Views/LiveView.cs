@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Extensions.Views;
 using RecoverKV.Client.Health;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -33,7 +32,7 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(parse);
-        (_logger, _name) = (logger ?? NullLogger.Instance, LogSanitizer.Clean(prefix.ToString(), 200));
+        (_logger, _name) = (logger ?? NullLogger.Instance, Printable.Excerpt(prefix.ToString(), 200));
         var state = new PartState(
             PartRegistry.Of(client), $"view of {_name}",
             () => IsCurrent ? null : LazyClient.ProblemOf(client) ?? _failure ?? _progress.Explain(), Log);
@@ -115,7 +114,7 @@ public sealed class LiveView<T> : IAsyncDisposable, IDisposable
             // These last until an operator acts, and each refusal is an entry in the nodes' audit log.
             var isLasting = failure is AccessDeniedException or InvalidRequestException
                 || client is RecoverKvClient { IsReplaced: true };
-            var reason = _failure = LogSanitizer.Clean(failure?.Message ?? "The watch ended.", 2000);
+            var reason = _failure = Printable.Excerpt(failure?.Message ?? "The watch ended.", 2000);
             var level = logged == (reason, Snapshot) ? LogLevel.Debug : isLasting ? LogLevel.Error : LogLevel.Warning;
             ClusterLog.ViewInterrupted(_logger, level, _name, reason);
             logged = (reason, Snapshot);

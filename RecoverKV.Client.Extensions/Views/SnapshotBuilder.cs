@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Extensions.Views;
 
@@ -43,7 +42,7 @@ internal sealed class SnapshotBuilder<T>(Key prefix, Func<KeyValue, T?> parse, I
     {
         var (count, key, error) = _skipped;
         if (count > 0)
-            ClusterLog.ViewKeysSkipped(logger, count, revision, LogSanitizer.Clean(key.ToString(), 200), error);
+            ClusterLog.ViewKeysSkipped(logger, count, revision, Printable.Excerpt(key.ToString(), 200), error);
         _skipped = default;
         return new(revision, _items.ToImmutable(), _errors.ToImmutable());
     }

@@ -40,7 +40,7 @@ internal sealed class PasswordLogin(RecoverKvClientOptions options, EventLoop lo
 
     /// <summary>Why a login failed, in words.</summary>
     internal static string ReasonOf(LoginReply reply) =>
-        LogSanitizer.Clean(reply.Text ?? "no reason given", 300).TrimEnd('.');
+        Printable.Excerpt(reply.Text ?? "no reason given", 300).TrimEnd('.');
 
     public async Task LogInAsync(
         ContactPoint node, ReadOnlyMemory<byte> nonce, Func<LoginRequest, Task<LoginReply>> ask)

@@ -2,7 +2,6 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Contracts;
 
@@ -81,8 +80,8 @@ internal sealed record Principal(PrincipalKind Kind, string Name = "", long Logi
     internal static bool IsName(string name) =>
         name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= MaxNameBytes && !name.Any(char.IsControl);
 
-    /// <summary>A name as messages and logs show it.</summary>
-    internal static string Quote(string name) => $"'{LogSanitizer.Clean(name, MaxNameBytes)}'";
+    /// <summary>A name as messages and logs show it. Replicas store it in refusals, so it is a format.</summary>
+    internal static string Quote(string name) => $"'{Printable.Excerpt(name, MaxNameBytes, mask: "?")}'";
 
     /// <inheritdoc/>
     public override string ToString() => Kind switch

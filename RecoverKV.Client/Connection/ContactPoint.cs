@@ -41,7 +41,7 @@ internal sealed record ContactPoint(string Host, int Port)
 
     private static ContactPoint Parse(string? text) =>
         TryParse(StrayCharacters.Trim(text ??= "")) ?? throw new ArgumentException(
-            $"'{LogSanitizer.Clean(text, 300)}' is not a valid contact point{Cause(text)}; expected host:port, such as "
+            $"'{Printable.Excerpt(text, 300)}' is not a valid contact point{Cause(text)}; expected host:port, such as "
             + "127.0.0.1:4053 or [::1]:4053.");
 
     private static string Cause(string text) =>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Health;
 
@@ -65,7 +64,7 @@ internal sealed class PartState : IDisposable
     /// outcome, for at most 15 seconds.</summary>
     internal void Report(string? failure)
     {
-        lock (_gate) _failure = failure is null ? null : (LogSanitizer.Clean(failure, 2000), Stopwatch.GetTimestamp());
+        lock (_gate) _failure = failure is null ? null : (Printable.Excerpt(failure, 2000), Stopwatch.GetTimestamp());
     }
 
     /// <summary>Logs the present problem again, for a new logger.</summary>

@@ -212,7 +212,7 @@ internal sealed class Credentials
             var cause = e;
             while (cause.InnerException is { } inner) cause = inner;
             throw new IOException(
-                $"the TLS handshake failed: {LogSanitizer.Clean(cause.Message.TrimEnd('.'), 200)}");
+                $"the TLS handshake failed: {Printable.Excerpt(cause.Message.TrimEnd('.'), 200)}");
         }
 
         bool Check(object _, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
@@ -237,7 +237,7 @@ internal sealed class Credentials
     internal static string Name(X509Certificate2 certificate)
     {
         const int limit = 64;
-        return LogSanitizer.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), limit);
+        return Printable.Excerpt(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), limit);
     }
 
     /// <summary>Returns why a certificate is outside its validity period, or null if it is within it.</summary>

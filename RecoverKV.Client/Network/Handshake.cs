@@ -124,7 +124,7 @@ internal sealed record HandshakeResponse(
         var writer = new WireWriter();
         writer.Int(1, Version);
         // Truncate the reason, because the length of a handshake frame is limited.
-        writer.String(2, LogSanitizer.Clean(Refusal, 300));
+        writer.String(2, Printable.Excerpt(Refusal, 300, mask: "?"));
         writer.Bytes(3, Nonce.Span);
         writer.Bytes(4, Proof.Span);
         writer.Bytes(5, Identity.Span);
@@ -142,7 +142,7 @@ internal sealed record HandshakeResponse(
         {
             var m = new WireMessage(frame);
             var response = new HandshakeResponse(
-                Version: m.Int32(1), Refusal: LogSanitizer.Clean(m.String(2), 300), Nonce: m.Bytes(3),
+                Version: m.Int32(1), Refusal: Printable.Excerpt(m.String(2), 300, mask: "?"), Nonce: m.Bytes(3),
                 Proof: m.Bytes(4), Identity: m.Bytes(5), Space: m.String(6), Redirect: m.String(7),
                 Release: m.Int32(8));
             return response.Version >= 0 ? response : null;

@@ -1,5 +1,4 @@
 using RecoverKV.Client.Health;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Recipes;
 
@@ -18,7 +17,7 @@ internal abstract class Recipe(IRecoverKvClient client, string kind, string name
     internal PartRegistry Parts { get; init; } = PartRegistry.Of(client);
 
     /// <summary>The election or key, for the log.</summary>
-    protected string Name { get; } = LogSanitizer.Clean(name, MaxLogged);
+    protected string Name { get; } = Printable.Excerpt(name, MaxLogged);
 
     protected IRecoverKvClient Client { get; } = client;
 
@@ -59,7 +58,7 @@ internal abstract class Recipe(IRecoverKvClient client, string kind, string name
             }
             catch (Exception e) when (!LazyClient.IsDisposal(Client, e))
             {
-                var reason = LogSanitizer.Clean(e.Message, MaxLogged);
+                var reason = Printable.Excerpt(e.Message, MaxLogged);
                 if (NeedsPerson(e)) interval = RefusedInterval;
                 // Each campaign has a new key, which a denial names.
                 var cause = e is PermissionDeniedException ? nameof(PermissionDeniedException) : reason;

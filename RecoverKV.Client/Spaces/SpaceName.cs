@@ -1,5 +1,3 @@
-using RecoverKV.Client.Network;
-
 namespace RecoverKV.Client;
 
 /// <summary>The name of a key space. It is a DNS label, so it is safe in a path, a URL and a host name.</summary>
@@ -16,6 +14,6 @@ internal static class SpaceName
 
     /// <summary>Why a name is invalid; null if it is not.</summary>
     internal static string? Check(string name) => IsValid(name) ? null
-        : $"\"{LogSanitizer.Clean(name, 80)}\" is not a valid name for a key space: expected 1 to 63 lower-case "
+        : $"\"{Printable.Excerpt(name, 80)}\" is not a valid name for a key space: expected 1 to 63 lower-case "
             + "letters, digits and inner hyphens";
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using RecoverKV.Client;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Checks;
 
@@ -63,11 +62,11 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
         }
         catch (RpcException e)
         {
-            return new CheckResult("", Verdict.Failed, $"{e.StatusCode}: {FailureText.OneLine(e.Status.Detail)}");
+            return new CheckResult("", Verdict.Failed, $"{e.StatusCode}: {Printable.Line(e.Status.Detail)}");
         }
         catch (Exception e) when (e is CheckFailedException or RecoverKvException and not AccessDeniedException)
         {
-            return new CheckResult("", Verdict.Failed, FailureText.OneLine(e.Message));
+            return new CheckResult("", Verdict.Failed, Printable.Line(e.Message));
         }
     }
 
@@ -276,7 +275,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
             or OperationCanceledException)
         {
             throw new CommandFailedException(
-                $"cannot return the servers to normal operation: {FailureText.OneLine(e.Message)}");
+                $"cannot return the servers to normal operation: {Printable.Line(e.Message)}");
         }
     }
 

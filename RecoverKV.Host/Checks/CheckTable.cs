@@ -1,5 +1,5 @@
 using System.Globalization;
-using RecoverKV.Server;
+using RecoverKV.Client;
 using Spectre.Console;
 
 namespace RecoverKV.Host.Checks;
@@ -20,7 +20,7 @@ internal static class CheckTable
         {
             table.AddRow(
                 new Text((i + 1).ToString(CultureInfo.InvariantCulture)), new Text(result.Name),
-                new Text(Name(result.Verdict), Color(result.Verdict)), new Text(FailureText.OneLine(result.Seen)));
+                new Text(Name(result.Verdict), Color(result.Verdict)), new Text(Printable.Line(result.Seen)));
         }
 
         console.Write(table);

@@ -3,9 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
-using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Server.Importing;
@@ -125,7 +125,7 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
             {
                 SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown),
             };
-            return $"cannot read from {Name}: {Excerpt.Escape(cause.Message.TrimEnd('.'), MaxErrorLength)}; "
+            return $"cannot read from {Name}: {Printable.Excerpt(cause.Message.TrimEnd('.'), MaxErrorLength)}; "
                 + (isDown ? "check that etcd is running there"
                     : "check that this is etcd's client port, and whether it requires --cacert, --cert and --key");
         }
@@ -134,7 +134,7 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
         if (detail == EtcdErrors.Compacted.Status.Detail)
             return "etcd compacted the revision that was being copied; stop whatever compacts it (kube-apiserver, or "
                 + "--auto-compaction-retention), and run the command again";
-        return $"{Name} answered: {Excerpt.Escape(detail, MaxErrorLength)}" + detail switch
+        return $"{Name} answered: {Printable.Excerpt(detail, MaxErrorLength)}" + detail switch
         {
             "etcdserver: user name is empty" => "; give a user with --user",
             "etcdserver: permission denied" => "; the user must be allowed to read all keys and leases",

@@ -2,7 +2,6 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Records;
 using RecoverKV.Server;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Loading;
 
@@ -27,7 +26,8 @@ internal sealed class DryRun(Action<string> show, LoadPlan? plan)
         Check("value", record.Value.Length, MaxValueBytes);
         if (ReservedKeys.Holds(new Key(record.Key)))
             throw new InvalidRequestException("the key is reserved for the gRPC endpoint");
-        if (_count++ < ShownRecords) show($"would store {Excerpt.Of(record.Key)} = {Excerpt.Of(record.Value)}");
+        if (_count++ < ShownRecords)
+            show($"would store {Printable.Quote(record.Key)} = {Printable.Quote(record.Value)}");
         return plan?.AddAsync(record) ?? Task.CompletedTask;
     }
 

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Loading;
 
@@ -59,7 +59,7 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
         long named = 0;
         var loader = new Loader(put, (line, error) =>
         {
-            if (named++ < NamedBadLines) _progress.WriteLine($"line {line}: {FailureText.OneLine(error)}");
+            if (named++ < NamedBadLines) _progress.WriteLine($"line {line}: {Printable.Line(error)}");
         });
         return await _progress.ShowAsync(
             stream.CanSeek ? stream.Length : null, _input.Position, () => loader.Loaded,

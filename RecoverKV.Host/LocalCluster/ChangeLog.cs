@@ -1,7 +1,7 @@
 using System.Globalization;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
-using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.LocalCluster;
@@ -41,6 +41,6 @@ internal sealed class ChangeLog
             if (node.Outside is { } outside) line += $", {outside}";
         }
 
-        return node.Error is { } error ? $"{line}: {FailureText.OneLine(error)}" : line;
+        return node.Error is { } error ? $"{line}: {Printable.Line(error)}" : line;
     }
 }

@@ -1,6 +1,6 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
-using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -24,7 +24,7 @@ internal static class LiveTable
             new Text(headings, new Style(decoration: Decoration.Bold)),
             .. nodes.Select((node, row) => Row(columns, row, node.State)),
             .. nodes.Select(Note).OfType<IRenderable>(),
-            .. notices.Select(n => new Text(FailureText.OneLine(n), Color.Grey)),
+            .. notices.Select(n => new Text(Printable.Line(n), Color.Grey)),
             new Text(footer),
         ]);
     }
@@ -69,7 +69,7 @@ internal static class LiveTable
     // What a node reports about itself need not be an error. It may be the progress of a state transfer.
     private static Paragraph? Note(NodeSnapshot node) => (node.Status?.Reason ?? node.Error) is { Length: > 0 } note
         ? new Paragraph($"{node.Id}: ")
-            .Append(FailureText.OneLine(note), node.Status?.Reason is null ? new Style(Color.Red) : Style.Plain)
+            .Append(Printable.Line(note), node.Status?.Reason is null ? new Style(Color.Red) : Style.Plain)
         : null;
 
     private static Style ColorOf(NodeState state) => state switch

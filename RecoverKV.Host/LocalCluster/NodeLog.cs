@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.LocalCluster;
 
@@ -73,7 +73,7 @@ internal sealed class NodeLog(string file, string name, Action<string> notice)
                 Release();
                 _retryAt = Environment.TickCount64 + RetryMilliseconds;
                 if (_missing++ == 0)
-                    notice($"{name}: cannot write the log file: {FailureText.OneLine(e.Message)}; the node keeps running");
+                    notice($"{name}: cannot write the log file: {Printable.Line(e.Message)}; the node keeps running");
             }
         }
     }

@@ -1,6 +1,6 @@
 using System.Buffers;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Records;
 
@@ -30,7 +30,7 @@ internal sealed class RecordWriter(Terminal terminal, Stream output, Func<ScanIt
         {
             if (write(item, buffer) is not { } error) Written++;
             else if (Refused++ < NamedRefusals)
-                Report($"key {FailureText.OneLine(item.Key.ToString())}: {error}");
+                Report($"key {Printable.Line(item.Key.ToString())}: {error}");
             if (buffer.WrittenCount < FlushBytes) continue;
             await output.WriteAsync(buffer.WrittenMemory);
             buffer.ResetWrittenCount();

@@ -1,5 +1,5 @@
 using RecoverKV.Actors.Storage;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Shell;
 
@@ -65,7 +65,7 @@ internal sealed class History
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _warn($"cannot use the history file: {FailureText.OneLine(e.Message)}");
+            _warn($"cannot use the history file: {Printable.Line(e.Message)}");
         }
     }
 }

@@ -1,4 +1,4 @@
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Shell;
 
@@ -16,7 +16,7 @@ internal sealed class Interpreter(Terminal terminal, Func<IReadOnlyList<string>,
     /// <summary>Says why a line is not run.</summary>
     public void Refuse(string why)
     {
-        terminal.Error.WriteLine($"recoverkv: {FailureText.OneLine(why)}");
+        terminal.Error.WriteLine($"recoverkv: {Printable.Line(why)}");
         ExitCode = Host.ExitCode.Usage;
     }
 

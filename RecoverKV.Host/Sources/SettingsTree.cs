@@ -1,6 +1,6 @@
 using System.Text;
+using RecoverKV.Client;
 using RecoverKV.Host.Records;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Sources;
 
@@ -39,7 +39,7 @@ internal sealed record SettingsTree(long Line, string? Text, List<(string Name, 
                     Leaves(child.Value, $"{path}:{child.Name}", [.. key, (byte)'/', .. KeyOf(child.Name)]));
             var record = lines.TryAdd(path, node.Line)
                 ? InputRecord.Of(key, node.Text is null ? [Mark] : Encoding.UTF8.GetBytes(node.Text))
-                : InputRecord.Bad($"\"{Excerpt.Escape(path, 100)}\" is already set in line {lines[path]}");
+                : InputRecord.Bad($"\"{Printable.Excerpt(path, 100)}\" is already set in line {lines[path]}");
             return [record with { Line = node.Line }];
         }
 

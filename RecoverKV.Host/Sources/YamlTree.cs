@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
-using RecoverKV.Server.Common;
+using RecoverKV.Client;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 using static RecoverKV.Host.Sources.SettingsTree;
@@ -114,7 +114,7 @@ internal sealed class YamlTree(Parser parser)
             if (key is { Value: "<<", Style: ScalarStyle.Plain })
                 merged.AddRange(value is { Text: "", Children: [_, ..] all } ? all.Select(c => c.Value) : [value]);
             else if (names.Add(key.Value)) node.Children.Add((key.Value, value));
-            else throw Error(key.Start.Line, $"\"{Excerpt.Escape(key.Value, 60)}\" is set twice");
+            else throw Error(key.Start.Line, $"\"{Printable.Excerpt(key.Value, 60)}\" is set twice");
         }
 
         // The mapping's own keys win, and then the first of the merged ones.

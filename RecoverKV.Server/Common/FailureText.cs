@@ -19,7 +19,7 @@ internal static class FailureText
         "out of memory, or cannot start a thread; check the limits on memory, threads and open files (ulimit -n)";
 
     /// <summary>One line without a stack trace.</summary>
-    public static string Describe(Exception failure) => OneLine(Lack(failure) ?? failure switch
+    public static string Describe(Exception failure) => Printable.Line(Lack(failure) ?? failure switch
     {
         RecoverKvException or NodeFailedException or IOException or UnauthorizedAccessException => failure.Message,
         TypeInitializationException or TargetInvocationException when failure.InnerException is { } cause =>
@@ -49,11 +49,4 @@ internal static class FailureText
     /// <summary>The first stack frame of an unexpected exception.</summary>
     private static string Place(Exception failure) =>
         failure.StackTrace?.Split('\n', 2)[0].Trim() is { Length: > 0 } first ? $" ({first})" : "";
-
-    /// <summary>A text as a single line, with control characters escaped.</summary>
-    public static string OneLine(string text)
-    {
-        var words = text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return ControlCharacters.Escape(string.Join(' ', words));
-    }
 }

@@ -2,7 +2,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Server.Common;
+using RecoverKV.Client;
 using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Server.Importing;
@@ -48,14 +48,14 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
 
     /// <summary>Why no cluster can hold a key; null if one can.</summary>
     public static string? Objection(Client.Key key) => ReservedKeys.Holds(key)
-        ? $"the key {Excerpt.Of(key.Bytes.Span)} has a prefix that RecoverKV reserves; rename or delete it"
+        ? $"the key {Printable.Quote(key.Bytes.Span)} has a prefix that RecoverKV reserves; rename or delete it"
         : key.Length <= SizeLimits.Default.Key ? null
-        : $"the key {Excerpt.Of(key.Bytes.Span)} has {key.Length} bytes, and no setting allows more than "
+        : $"the key {Printable.Quote(key.Bytes.Span)} has {key.Length} bytes, and no setting allows more than "
             + $"{SizeLimits.Default.Key}; rename or delete it";
 
     private static ImportException TooLarge(KeyValue item, string part, int length, int limit) => new(
-        $"the {(part == "key" ? "key" : "value of")} {Excerpt.Of(item.Key.Span)} has {length} bytes, and the limit is "
-        + $"{limit}; raise it with --set recoverkv.limits.{part}=SIZE, here and on the new nodes");
+        $"the {(part == "key" ? "key" : "value of")} {Printable.Quote(item.Key.Span)} has {length} bytes, and the "
+        + $"limit is {limit}; raise it with --set recoverkv.limits.{part}=SIZE, here and on the new nodes");
 
     private KeyRecord Record(KeyValue item)
     {

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using RecoverKV.Server.Common;
+using RecoverKV.Client;
 using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Server.Importing;
@@ -72,11 +72,11 @@ internal sealed class EtcdSource(IEtcdConnection etcd)
             var item = page.Kvs[i];
             if (i == 0 ? item.Key.Span.SequenceCompareTo(request.Key.Span) < 0
                 : item.Key.Span.SequenceCompareTo(page.Kvs[i - 1].Key.Span) <= 0)
-                throw new ImportException($"etcd sent the key {Excerpt.Of(item.Key.Span)} out of order");
+                throw new ImportException($"etcd sent the key {Printable.Quote(item.Key.Span)} out of order");
             if (item.Version < 1 || item.CreateRevision < 1 || item.CreateRevision > item.ModRevision
                 || item.ModRevision > request.Revision)
                 throw new ImportException(
-                    $"etcd sent the key {Excerpt.Of(item.Key.Span)} with an impossible version or revision");
+                    $"etcd sent the key {Printable.Quote(item.Key.Span)} with an impossible version or revision");
         }
     }
 

@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Server.Common;
+using RecoverKV.Client;
 using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Server.Importing;
@@ -54,12 +54,13 @@ internal sealed class ImportVerifier(EtcdSource source, long revision, ImportedL
             foreach (var item in page)
             {
                 if (!written.MoveNext() || !IsSame(item, written.Current))
-                    throw Differs($"the key {Excerpt.Of(item.Key.Span)} differs from etcd's");
+                    throw Differs($"the key {Printable.Quote(item.Key.Span)} differs from etcd's");
                 Keys++;
             }
         }
 
-        if (written.MoveNext()) throw Differs($"etcd does not have the key {Excerpt.Of(written.Current.Key.Span)}");
+        if (written.MoveNext())
+            throw Differs($"etcd does not have the key {Printable.Quote(written.Current.Key.Span)}");
     }
 
     private bool IsSame(KeyValue item, KeyRecord record) =>

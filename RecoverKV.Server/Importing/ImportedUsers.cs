@@ -5,7 +5,6 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
@@ -139,7 +138,7 @@ internal sealed class ImportedUsers
     private static string NameOf(ReadOnlySpan<byte> bytes) =>
         Encoding.UTF8.GetString(bytes) + (Utf8.IsValid(bytes) ? "" : "\0");
 
-    private static string Quote(string name) => $"\"{Excerpt.Escape(name, Principal.MaxNameBytes)}\"";
+    private static string Quote(string name) => $"\"{Printable.Excerpt(name, Principal.MaxNameBytes)}\"";
 
     private bool LacksRoot(string name) =>
         _state.Users.GetValueOrDefault(name)?.Roles.Contains(Principal.Root) == false;
@@ -163,7 +162,7 @@ internal sealed class ImportedUsers
         if (!Add($"the role {Quote(name)}", name, new(AccessAction.AddRole) { Role = name })) return;
         foreach (var given in permissions)
         {
-            var what = $"the permission of the role {Quote(name)} on {Excerpt.Of(given.Key.Span)}";
+            var what = $"the permission of the role {Quote(name)} on {Printable.Quote(given.Key.Span)}";
             // For etcd, an empty key is beyond all others.
             if (!Enum.IsDefined(given.PermType) || given.Key.IsEmpty
                 || Permissions.Range(given.Key, given.RangeEnd) is not { } range)

@@ -3,7 +3,6 @@ using System.Text;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
-using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
 
@@ -65,8 +64,8 @@ internal sealed class SnapshotIndex
         else if (key.SequenceEqual(EtcdLayout.StorageVersion)
             && Encoding.ASCII.GetString(value).Split('.') is not ["3", "5" or "6" or "7", ..])
             throw new BadBackupException(
-                $"the snapshot has etcd's storage version {Excerpt.Of(value)}, and RecoverKV reads up to 3.7; run etcd "
-                + "on it, and use `recoverkv import`");
+                $"the snapshot has etcd's storage version {Printable.Quote(value)}, and RecoverKV reads up to 3.7; "
+                + "run etcd on it, and use `recoverkv import`");
     }
 
     private void Replay(BoltItem item)

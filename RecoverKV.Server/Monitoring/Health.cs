@@ -38,7 +38,7 @@ internal sealed record Health(HealthLevel Level, IReadOnlyList<string> Reasons)
             .OrderByDescending(reason => reason.Level).ToList();
         return new Health(
             reasons is [var worst, ..] ? worst.Level : HealthLevel.Healthy,
-            reasons.ConvertAll(reason => FailureText.OneLine(reason.Text)));
+            reasons.ConvertAll(reason => Printable.Line(reason.Text)));
     }
 
     /// <summary>The lines that end the output of a command.</summary>

@@ -1,3 +1,4 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Monitoring;
@@ -76,14 +77,14 @@ internal static class StatusText
             from node in nodes
             let note = Note(node, overview)
             where note.Length > 0
-            select TextTable.Wrap(FailureText.OneLine($"{node.Node}: {note}")));
+            select TextTable.Wrap(Printable.Line($"{node.Node}: {note}")));
         return Table(nodes, overview) + (notes.Length == 0 ? "" : "\n" + notes);
     }
 
     private static string ReadMode(StatusOverview overview)
     {
         var leasing = overview.ReadModes.Where(node => node.ByMajority == false).Select(node => node.Node).ToList();
-        return leasing.Count == 0 ? "" : "\n" + TextTable.Wrap(FailureText.OneLine(
+        return leasing.Count == 0 ? "" : "\n" + TextTable.Wrap(Printable.Line(
             $"read-mode = lease on {string.Join(", ", leasing)}: linearizable reads rely on clocks"));
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using RecoverKV.Client;
 
 namespace RecoverKV.Server.Monitoring;
 
@@ -10,7 +11,7 @@ internal sealed record TextColumn(string Heading, string[] Cells, bool IsNumeric
 
     /// <summary>A column of texts, which may come from other nodes.</summary>
     public static TextColumn Words<T>(string heading, IEnumerable<T> rows, Func<T, string> cell) =>
-        new(heading, [.. rows.Select(row => FailureText.OneLine(cell(row)))]);
+        new(heading, [.. rows.Select(row => Printable.Line(cell(row)))]);
 
     /// <summary>A column of numbers, with a dash for null.</summary>
     public static TextColumn Numbers<T>(string heading, IEnumerable<T> rows, Func<T, long?> cell) =>

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using RecoverKV.Client;
 
 namespace RecoverKV.Server.Web;
 
@@ -9,6 +10,6 @@ internal static class TextResponses
     public static Task WriteTextAsync(this HttpContext http, int status, string line)
     {
         (http.Response.StatusCode, http.Response.ContentType) = (status, "text/plain; charset=utf-8");
-        return http.Response.WriteAsync($"{FailureText.OneLine(line)}\n", http.RequestAborted);
+        return http.Response.WriteAsync($"{Printable.Line(line)}\n", http.RequestAborted);
     }
 }

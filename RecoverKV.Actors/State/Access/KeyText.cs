@@ -4,7 +4,8 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>Keys and ranges as refusals and audit events name them: short, and in printable ASCII.</summary>
+/// <summary>Keys and ranges as refusals and audit events name them: short, and in printable ASCII. Replicas
+/// store refusals, so this is a format, unlike the text of <see cref="Printable"/>.</summary>
 internal static class KeyText
 {
     private const int MaxBytes = 64;

@@ -1,4 +1,4 @@
-using System.Text;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
 
@@ -14,10 +14,5 @@ internal sealed record StateSlice(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte
         $"keys from {(From.IsEmpty ? "the first one" : Show(From.Span))}"
         + (To.IsEmpty ? " to the last one" : $" up to but excluding {Show(To.Span)}");
 
-    private static string Show(ReadOnlySpan<byte> key)
-    {
-        var text = Encoding.UTF8.GetString(key[..Math.Min(key.Length, MaxShown)]);
-        var line = string.Concat(text.Select(c => char.IsControl(c) ? '?' : c));
-        return $"'{line}{(key.Length > MaxShown ? "..." : "")}'";
-    }
+    private static string Show(ReadOnlySpan<byte> key) => $"'{Printable.Excerpt(key, MaxShown)}'";
 }

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Bench.Reporting;
 
@@ -24,7 +24,7 @@ internal static class ReportOutput
         else if (html == "-") terminal.Out.Write(ReportHtml.Page(report));
         else ReportTable.Write(terminal, report);
         if (DescribeProblem(report) is { } problem)
-            terminal.Error.WriteLine($"{Failures.Prefix}{FailureText.OneLine(problem)}");
+            terminal.Error.WriteLine($"{Failures.Prefix}{Printable.Line(problem)}");
         if (!report.Check.Holds) return ExitCode.Negative;
         return report.Errors > 0 ? ExitCode.NotDone : ExitCode.Done;
     }

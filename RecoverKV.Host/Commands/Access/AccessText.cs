@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
@@ -16,7 +16,7 @@ internal static class AccessText
     /// <summary>Prints a result as one line or as an object, and returns the exit code of success.</summary>
     public static int Print(Terminal terminal, ParseResult parsed, string text, Action<Utf8JsonWriter> fields)
     {
-        JsonOutput.Print(terminal, parsed, FailureText.OneLine(text), fields);
+        JsonOutput.Print(terminal, parsed, Printable.Line(text), fields);
         return ExitCode.Done;
     }
 

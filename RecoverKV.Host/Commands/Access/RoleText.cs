@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using RecoverKV.Client;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -12,7 +11,7 @@ internal static class RoleText
     public static string Of(RoleInfo role, ByteForm form) => string.Join(
         '\n',
         role.Permissions.Select(permission => $"  {Of(permission.Type),-9}  {Of(permission.Range, form)}")
-            .Prepend(FailureText.OneLine($"Role {role.Name}")));
+            .Prepend(Printable.Line($"Role {role.Name}")));
 
     /// <summary>A kind of permission, as the command line names it.</summary>
     public static string Of(PermissionType type) => type switch
@@ -60,5 +59,5 @@ internal static class RoleText
     }
 
     private static string Quote(ReadOnlyMemory<byte> key, ByteForm form) =>
-        $"\"{Encoding.UTF8.GetString(ControlCharacters.Escape(form.Print(key.Span), keepLayout: false))}\"";
+        $"\"{Encoding.UTF8.GetString(Printable.Escape(form.Print(key.Span), keepLayout: false))}\"";
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
-using RecoverKV.Server;
 using static RecoverKV.Host.Commands.AccessText;
 
 namespace RecoverKV.Host.Commands;
@@ -77,7 +76,7 @@ internal static class UserCommands
                 details.Add(await RoleCommands.GetAsync(client, role, cancellation));
             string[] lines =
             [
-                FailureText.OneLine($"User: {user.Name}"), FailureText.OneLine($"Roles: {string.Join(' ', user.Roles)}"),
+                Printable.Line($"User: {user.Name}"), Printable.Line($"Roles: {string.Join(' ', user.Roles)}"),
                 .. details.Select(role => $"\n{RoleText.Of(role, ByteForm.Text)}"),
             ];
             JsonOutput.Print(context.Terminal, parsed, string.Join('\n', lines), json =>

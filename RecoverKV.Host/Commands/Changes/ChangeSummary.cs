@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Host.Help;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Changes;
 
@@ -66,10 +66,10 @@ internal sealed record ChangeSummary(string Action, string Space, SummaryStore? 
     private IEnumerable<string> Lines()
     {
         yield return $"Plan for the key space {Space}: {Action}";
-        if (Removed is not null) yield return $"  removes  {FailureText.OneLine($"{Removed}")}";
-        if (Source is not null) yield return $"  source   {FailureText.OneLine($"{Source}")}";
+        if (Removed is not null) yield return $"  removes  {Printable.Line($"{Removed}")}";
+        if (Source is not null) yield return $"  source   {Printable.Line($"{Source}")}";
         foreach (var store in Evicted ?? [])
-            yield return $"  evicts   {FailureText.OneLine($"{SummaryStore.Of(store)}")}";
+            yield return $"  evicts   {Printable.Line($"{SummaryStore.Of(store)}")}";
         foreach (var (label, text) in Details) yield return $"  {label,-8} {text}";
         if (Undo is [_, ..]) yield return $"  undo     {Undo}";
         else if (Undo is null && Removed is not null)

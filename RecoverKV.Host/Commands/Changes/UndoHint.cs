@@ -1,7 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.KeyHistory;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Changes;
 
@@ -38,7 +37,7 @@ internal static class UndoHint
     }
 
     public static void Refuse(Terminal terminal, string what, UndoVerdict verdict) =>
-        terminal.Error.WriteLine(FailureText.OneLine($"{what} cannot be taken back: {verdict.Obstacle}"));
+        terminal.Error.WriteLine(Printable.Line($"{what} cannot be taken back: {verdict.Obstacle}"));
 
     /// <summary>Awaits a single write. If its outcome is unknown, so is its revision.</summary>
     public static async Task<T> OrHistoryAsync<T>(this Task<T> write)

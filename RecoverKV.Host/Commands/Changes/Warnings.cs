@@ -1,4 +1,4 @@
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands.Changes;
 
@@ -8,6 +8,6 @@ internal static class Warnings
     public static void Print(Terminal terminal, IEnumerable<string>? warnings)
     {
         foreach (var warning in warnings ?? [])
-            terminal.Error.WriteLine(FailureText.OneLine($"{Failures.Prefix}warning: {warning}"));
+            terminal.Error.WriteLine(Printable.Line($"{Failures.Prefix}warning: {warning}"));
     }
 }

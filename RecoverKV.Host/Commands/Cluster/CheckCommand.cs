@@ -4,7 +4,6 @@ using System.Text.Json;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Host.Checks;
-using RecoverKV.Server;
 using RecoverKV.Server.Original;
 
 namespace RecoverKV.Host.Commands;
@@ -67,7 +66,7 @@ internal static class CheckCommand
             {
                 // The table comes at the end; who waits at a terminal sees how far it is.
                 if (terminal.ErrorIsTerminal)
-                    terminal.Error.WriteLine($"{++number}. {result.Name}: {FailureText.OneLine(result.Seen)}");
+                    terminal.Error.WriteLine($"{++number}. {result.Name}: {Printable.Line(result.Seen)}");
             });
             if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, results);
             else CheckTable.Write(terminal, results);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using RecoverKV.Client;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -27,7 +26,7 @@ internal static class CheckpointCommand
                     try
                     {
                         var message = await client.CheckpointAsync(name, cancellation);
-                        JsonOutput.Print(context.Terminal, parsed, FailureText.OneLine($"{name}: {message}"), json =>
+                        JsonOutput.Print(context.Terminal, parsed, Printable.Line($"{name}: {message}"), json =>
                         {
                             json.WriteString("node", name);
                             json.WriteString("message", message);
@@ -35,7 +34,7 @@ internal static class CheckpointCommand
                     }
                     catch (NotDoneException e) when (nodes.Length > 1 && e is not AccessDeniedException)
                     {
-                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {FailureText.OneLine(e.Message)}");
+                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {Printable.Line(e.Message)}");
                         code = ExitCode.NotDone;
                     }
                 }

@@ -181,7 +181,7 @@ internal sealed class InitCommand
     {
         foreach (var (setting, why) in etcd.Ignored)
         {
-            JsonOutput.Print(_terminal, parsed, $"ignored {LogSanitizer.Clean(setting, 200)}: {why}", json =>
+            JsonOutput.Print(_terminal, parsed, $"ignored {Printable.Excerpt(setting, 200)}: {why}", json =>
             {
                 json.WriteString("role", "ignored");
                 json.WriteString("name", setting);
@@ -190,7 +190,7 @@ internal sealed class InitCommand
         }
 
         foreach (var warning in etcd.Warnings(plan.Settings))
-            _terminal.Error.WriteLine($"{Failures.Prefix}warning: {LogSanitizer.Clean(warning, 1000)}");
+            _terminal.Error.WriteLine($"{Failures.Prefix}warning: {Printable.Excerpt(warning, 1000)}");
     }
 
     private void Report(ParseResult parsed, string path, InitPlan plan, ClusterDirectory directory)

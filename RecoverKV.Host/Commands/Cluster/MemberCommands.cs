@@ -3,7 +3,6 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Spaces;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -128,7 +127,7 @@ internal static class MemberCommands
                     ? $"Removed {node}. It can be stopped now."
                     : $"Nothing to remove: the cluster has no node {node}. Its nodes are "
                         + $"{string.Join(", ", before.Members.Select(member => member.Name))}.";
-                JsonOutput.Print(context.Terminal, parsed, FailureText.OneLine(text), json =>
+                JsonOutput.Print(context.Terminal, parsed, Printable.Line(text), json =>
                 {
                     json.WriteString("node", node);
                     json.WriteBoolean("removed", isListed);
@@ -153,7 +152,7 @@ internal static class MemberCommands
                 var after = await client.UpdateMemberAsync(node, at, null, cancellation);
                 var member = Promotion.Find(after, node);
                 JsonOutput.Print(
-                    context.Terminal, parsed, FailureText.OneLine($"The address of {node} is {member.Address}."),
+                    context.Terminal, parsed, Printable.Line($"The address of {node} is {member.Address}."),
                     json => json.WriteMember(member));
                 return ExitCode.Done;
             });

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using RecoverKV.Client;
-using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.Commands;
@@ -35,7 +34,7 @@ internal static class MemberText
     public static string StartCommand(ClusterMember added, ClusterMembership cluster)
     {
         var contacts = cluster.Members.Where(member => member.IsInSync && member != added).DefaultIfEmpty(added);
-        return FailureText.OneLine(
+        return Printable.Line(
             $"recoverkv node --name {Quote(added.Name)} --address {Quote(added.Address)} "
             + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}"
             + (added.IsObserver ? " --observer" : ""));
@@ -48,7 +47,7 @@ internal static class MemberText
             + $"  {startCommand}\n";
 
     /// <summary>What a node is after a change.</summary>
-    public static string State(ClusterMember member) => FailureText.OneLine(member switch
+    public static string State(ClusterMember member) => Printable.Line(member switch
     {
         { IsLearner: false } => $"{member.Name} is already a member.",
         { IsObserver: true } => $"{member.Name} is an observer. `member promote` makes it a member.",
@@ -57,7 +56,7 @@ internal static class MemberText
     });
 
     /// <summary>What <c>--wait</c> has waited for.</summary>
-    public static string Arrived(ClusterMember member) => FailureText.OneLine(member switch
+    public static string Arrived(ClusterMember member) => Printable.Line(member switch
     {
         { IsObserver: true } => $"{member.Name} is serving as an observer.",
         { IsInSync: false } => $"{member.Name} is a member, and is serving outside the in-sync set.",

@@ -1,6 +1,5 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -68,7 +67,7 @@ internal sealed class Promotion(RecoverKvClient client, Terminal terminal, strin
 
     private void Report(string progress)
     {
-        if (progress != _reported) terminal.Error.WriteLine(FailureText.OneLine($"{node}: {progress}"));
+        if (progress != _reported) terminal.Error.WriteLine(Printable.Line($"{node}: {progress}"));
         _reported = progress;
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -24,7 +24,7 @@ internal static class SequencerCommands
                         new(0, MembershipAction.MoveSequencer) { Node = name }, cancellation);
                 await client.MoveSequencerAsync(name, cancellation);
                 JsonOutput.Print(
-                    context.Terminal, parsed, FailureText.OneLine($"The sequencer is {name}."),
+                    context.Terminal, parsed, Printable.Line($"The sequencer is {name}."),
                     json => json.WriteString("sequencer", name));
                 return ExitCode.Done;
             });

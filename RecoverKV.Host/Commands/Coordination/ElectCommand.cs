@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using RecoverKV.Client;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -42,7 +41,7 @@ internal static class ElectCommand
                 }
 
                 return runner.Read(
-                    parsed, $"the leadership of {FailureText.OneLine(election)}", async (client, options, cancellation) =>
+                    parsed, $"the leadership of {Printable.Line(election)}", async (client, options, cancellation) =>
                     {
                         var held = await client.CampaignAsync(election, told, options, cancellation);
                         return new Held(held.Token, held.Key, held, () => held.IsOverdue, held.Lost);

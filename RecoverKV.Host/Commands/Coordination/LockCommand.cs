@@ -1,5 +1,5 @@
 using System.CommandLine;
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
@@ -19,7 +19,7 @@ internal static class LockCommand
         {
             var which = ProgramArguments.Before(parsed, name)
                 ?? throw new UsageException("lock: expected NAME before --");
-            return runner.Read(parsed, $"the lock {FailureText.OneLine(which)}", async (client, options, cancellation) =>
+            return runner.Read(parsed, $"the lock {Printable.Line(which)}", async (client, options, cancellation) =>
             {
                 var held = await client.LockAsync(which, options, cancellation);
                 return new Held(held.Token, held.Key, held, () => held.IsOverdue, held.Lost);

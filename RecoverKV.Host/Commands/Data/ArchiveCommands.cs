@@ -29,7 +29,7 @@ internal static class ArchiveCommands
             {
                 foreach (var archive in archives) await PrintAsync(terminal, parsed, archive, coverage, cancellation);
                 if (coverage.Note is { } note && !JsonOutput.IsRequested(parsed))
-                    terminal.Out.WriteLine($"note: {Server.FailureText.OneLine(note)}");
+                    terminal.Out.WriteLine($"note: {Printable.Line(note)}");
                 return ExitCode.Done;
             }, cancellation));
         return command;

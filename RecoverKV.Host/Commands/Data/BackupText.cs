@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Backups;
@@ -72,7 +73,7 @@ internal static class BackupText
         var ordered = failures.OrderBy(failure => failure.Space, StringComparer.Ordinal).ToList();
         foreach (var (space, problem) in ordered)
         {
-            terminal.Error.WriteLine($"{Failures.Prefix}{space}: {Server.FailureText.OneLine(problem)}");
+            terminal.Error.WriteLine($"{Failures.Prefix}{space}: {Printable.Line(problem)}");
             JsonOutput.Print(terminal, parsed, null, json =>
             {
                 json.WriteString("space", space);

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text;
+using RecoverKV.Client;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
 using RecoverKV.Host.Sources;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Commands;
 
@@ -84,7 +84,7 @@ internal sealed class LoadOptions
         "tab" or "\\t" => (byte)'\t',
         [< '\u007F' and not ('"' or '\r' or '\n') and var character] => (byte)character,
         _ => throw new UsageException(
-            $"--delimiter: expected one ASCII character or the word tab, got \"{Excerpt.Escape(text, 20)}\""),
+            $"--delimiter: expected one ASCII character or the word tab, got \"{Printable.Excerpt(text, 20)}\""),
     };
 
     private static Encoding ParseEncoding(string name)
@@ -98,7 +98,7 @@ internal sealed class LoadOptions
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
             throw new UsageException(
-                $"--encoding: expected a name such as windows-1252 or utf-16, got \"{Excerpt.Escape(name, 40)}\"");
+                $"--encoding: expected a name such as windows-1252 or utf-16, got \"{Printable.Excerpt(name, 40)}\"");
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using RecoverKV.Client;
 using RecoverKV.Host.Loading;
-using RecoverKV.Server;
 using RecoverKV.Server.Common;
 using RecoverKV.Server.Etcd.Snapshots;
 
@@ -41,7 +41,7 @@ internal sealed class StepProgress(Terminal terminal) : IStepProgress, IDisposab
 
     public void Report(string message)
     {
-        lock (_gate) _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));
+        lock (_gate) _line.WriteLine(Failures.Prefix + Printable.Line(message));
     }
 
     public void Warn(string message) => Report($"warning: {message}");

@@ -12,14 +12,13 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
 {
     public static string Keys(long count) => count == 1 ? "1 key" : FormattableString.Invariant($"{count:N0} keys");
 
-    public static string Show(Key key, ByteForm form) =>
-        Encoding.UTF8.GetString(ControlCharacters.Escape(form.Print(key.Bytes.Span), keepLayout: false));
+    public static string Show(Key key, ByteForm form) => Printable.Escape(form.Print(key.Bytes.Span));
 
     public static string? Show(DateTimeOffset? time) => time is { } known ? ChangeSummary.Show(known) : null;
 
     /// <summary>The author of a revision, as its line shows it.</summary>
     public static string UserOf(HistoryEntry entry) =>
-        entry.User is { } name ? Quoted(ControlCharacters.Escape(name)) : $"({AuthorOf(entry)})";
+        entry.User is { } name ? Quoted(Printable.Escape(name)) : $"({AuthorOf(entry)})";
 
     /// <summary>Prints a run, or a revision and those of its changes that are given.</summary>
     public async Task PrintAsync(HistoryLine listed, CancellationToken cancellation)
@@ -120,7 +119,7 @@ internal sealed class HistoryText(Terminal terminal, ParseResult parsed, ByteFor
         {
             var sign = each switch { DiffKind.Added => '+', DiffKind.Removed => '-', DiffKind.Same => ' ', _ => '@' };
             terminal.Output.Write(
-                ControlCharacters.Escape(Encoding.UTF8.GetBytes($"    {sign} {text}\n"), keepLayout: true));
+                Printable.Escape(Encoding.UTF8.GetBytes($"    {sign} {text}\n"), keepLayout: true));
         }
 
         terminal.Output.Flush();

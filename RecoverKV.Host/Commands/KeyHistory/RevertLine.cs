@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Options;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
 
@@ -43,7 +42,7 @@ internal static class RevertLine
 
     private static bool IsPlain(char c) => char.IsLetterOrDigit(c) || "-_./:".Contains(c);
 
-    private static string Quote(string text) => ControlCharacters.Escape(
+    private static string Quote(string text) => Printable.Escape(
         text.Length > 0 && text.All(IsPlain) ? text
         : OperatingSystem.IsWindows() ? $"\"{text.TrimEnd('\\')}\""
         : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'");

@@ -4,7 +4,6 @@ using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Commands.Options;
 using RecoverKV.Host.Shell;
 using RecoverKV.Host.Transactions;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -22,7 +21,7 @@ internal static class TxnCommand
                 var terminal = context.Terminal;
                 using var lines = new InputLines(terminal.Input);
                 var reader = new TransactionReader(
-                    lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(FailureText.OneLine(t)) : null,
+                    lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(Printable.Line(t)) : null,
                     terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
                 await LeaseIds.RefuseAmbiguousAsync(reader.Leases, client, cancellation);

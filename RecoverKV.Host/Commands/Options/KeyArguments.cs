@@ -1,7 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Options;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -63,7 +62,7 @@ internal sealed class KeyArguments
     public ByteForm FormOf(ParseResult parsed) => _form.Read(parsed);
 
     /// <summary>The key as it was given, to be named in a line.</summary>
-    public string Name(ParseResult parsed) => FailureText.OneLine(parsed.GetValue(_key) ?? "''");
+    public string Name(ParseResult parsed) => Printable.Line(parsed.GetValue(_key) ?? "''");
 
     /// <summary>The key. It is empty only for <c>--all-keys</c>.</summary>
     /// <exception cref="UsageException">It is missing or empty, or has another form.</exception>

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -61,7 +61,7 @@ internal static class PasswordInput
         Console.TreatControlCAsInput = true;
         try
         {
-            terminal.Error.Write($"{FailureText.OneLine(prompt)}: ");
+            terminal.Error.Write($"{Printable.Line(prompt)}: ");
             return ReadKeys() is { Length: > 0 } typed
                 ? Checked(typed)
                 : throw new UsageException("the password is empty");

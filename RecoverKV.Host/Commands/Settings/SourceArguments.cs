@@ -2,7 +2,6 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Sources;
-using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.Settings;
 
@@ -86,5 +85,5 @@ internal sealed class SourceArguments
         };
     }
 
-    private void Warn(string text) => _context.Terminal.Error.WriteLine(FailureText.OneLine(text));
+    private void Warn(string text) => _context.Terminal.Error.WriteLine(Printable.Line(text));
 }

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Spaces;
-using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -112,7 +111,7 @@ internal static class SpaceText
     public static void NoteDown(Terminal terminal, IEnumerable<PoolNodeInfo> nodes, string consequence)
     {
         if (string.Join(", ", nodes.Where(node => node.Problem is not null).Select(n => n.Name)) is [_, ..] down)
-            terminal.Error.WriteLine(FailureText.OneLine($"{Failures.Prefix}note: down, and {consequence}: {down}"));
+            terminal.Error.WriteLine(Printable.Line($"{Failures.Prefix}note: down, and {consequence}: {down}"));
     }
 
     public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<SpaceMove> moves) => Print(
@@ -185,7 +184,7 @@ internal static class SpaceText
 
     private static string Notes(IEnumerable<(string Node, string? Problem)> nodes) => string.Concat(
         nodes.Where(node => node.Problem is not null).Select(
-            (node, i) => (i == 0 ? "\n" : "") + TextTable.Wrap(FailureText.OneLine($"{node.Node}: {node.Problem}"))));
+            (node, i) => (i == 0 ? "\n" : "") + TextTable.Wrap(Printable.Line($"{node.Node}: {node.Problem}"))));
 
     private static string Size(long? bytes) => bytes is null ? Unknown : bytes >= 1L << 30
         ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1073741824.0:0.#}GiB")

@@ -1,4 +1,4 @@
-using RecoverKV.Server;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
@@ -16,7 +16,7 @@ internal static class UnreachableWarning
         if (await Task.WhenAny(running, Task.Delay(Delay, CancellationToken.None)) != running
             && client.WhyNoNodeIsReachable is { } why)
         {
-            await terminal.Error.WriteLineAsync($"{Failures.Prefix}warning: {FailureText.OneLine(why)}");
+            await terminal.Error.WriteLineAsync($"{Failures.Prefix}warning: {Printable.Line(why)}");
         }
 
         return await running;

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Host.Deployment.FromEtcd;
@@ -138,7 +139,7 @@ internal sealed class EtcdCluster
             var why = Directory.Exists(path) ? "it is a directory"
                 : e is FileNotFoundException or DirectoryNotFoundException ? "no such file"
                 : e.Message;
-            throw new UsageException($"--from-etcd {path}: {LogSanitizer.Clean(why, 1000)}");
+            throw new UsageException($"--from-etcd {path}: {Printable.Excerpt(why, 1000)}");
         }
     }
 

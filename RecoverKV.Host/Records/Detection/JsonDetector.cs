@@ -1,6 +1,6 @@
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Host.Records.Parsers;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Detection;
 
@@ -82,7 +82,7 @@ internal static class JsonDetector
             .FirstOrDefault(property => property.Value is JsonTokenType.StartObject or JsonTokenType.StartArray).Key;
         if (nested is null) return Plain(sample, first, JsonDialect.Detected);
         throw new UsageException(
-            $"the JSON object is nested: \"{Excerpt.Escape(nested, 60)}\" holds an object or an array; "
+            $"the JSON object is nested: \"{Printable.Excerpt(nested, 60)}\" holds an object or an array; "
             + (sample.Span.IndexOf("\"mod_revision\""u8) >= 0 ? "extract etcd's entries from it to load them, or " : "")
             + "use --format json to store such values as JSON text");
     }

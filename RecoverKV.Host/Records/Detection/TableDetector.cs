@@ -1,6 +1,6 @@
 using System.Text.Unicode;
+using RecoverKV.Client;
 using RecoverKV.Host.Records.Parsers;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Detection;
 
@@ -19,7 +19,7 @@ internal static class TableDetector
         RefuseForeign(table, options);
         var dialect = table.Dialect;
         if (dialect.Quoted && dialect.Syntax.Delimiter != Comma)
-            findings.Detected.Add($"the delimiter {Excerpt.Of([dialect.Syntax.Delimiter])}");
+            findings.Detected.Add($"the delimiter {Printable.Quote([dialect.Syntax.Delimiter])}");
         if (dialect.Syntax.SkipSpaces) findings.Detected.Add("spaces after the delimiter (--literal keeps them)");
 
         var (skipped, columns) = LeadingRows.Find(table, options, findings);

@@ -1,6 +1,6 @@
 using System.Text;
+using RecoverKV.Client;
 using RecoverKV.Host.Records.Parsers;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Detection;
 
@@ -24,7 +24,7 @@ internal sealed record TableRow(long Line, int End, ReadOnlyMemory<byte> Text, L
     public bool CanBeTitle => IsComment || Width <= 1 && !(IsMalformed && Cells.Count > 0);
 
     /// <summary>The line number and the start of the row, for a message.</summary>
-    public string Description => $"line {Line} ({Excerpt.Of(Text.Span)})";
+    public string Description => $"line {Line} ({Printable.Quote(Text.Span)})";
 
     /// <summary>A cell as trimmed text; empty if the row has no such cell.</summary>
     public string Cell(int index) => index < Cells.Count ? Encoding.UTF8.GetString(Cells[index]).Trim() : "";

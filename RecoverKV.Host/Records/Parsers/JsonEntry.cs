@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Host.Records.Detection;
-using RecoverKV.Server.Common;
 
 namespace RecoverKV.Host.Records.Parsers;
 
@@ -81,7 +81,7 @@ internal static class JsonEntry
 
     /// <summary>A syntax error without its position, which the message of the exception ends with.</summary>
     public static string Describe(JsonException error) =>
-        "invalid JSON: " + Excerpt.Escape(error.Message.Split(" LineNumber:")[0], 160);
+        "invalid JSON: " + Printable.Excerpt(error.Message.Split(" LineNumber:")[0], 160);
 
     private static InputRecord ParseObject(ref Utf8JsonReader reader, JsonDialect dialect)
     {
@@ -135,7 +135,7 @@ internal static class JsonEntry
         var key = Text(ref reader);
         reader.Read();
         return reader.TokenType is JsonTokenType.Null or JsonTokenType.EndArray
-            ? InputRecord.Bad($"the value of {Excerpt.Of(key)} is null; write \"\" for an empty value")
+            ? InputRecord.Bad($"the value of {Printable.Quote(key)} is null; write \"\" for an empty value")
             : InputRecord.Of(key, Text(ref reader));
     }
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server.Archive.Uploading;
 
@@ -74,7 +74,7 @@ internal sealed class ArchiveHealth(Action<LoggedEvent> log)
     /// <summary>Returns the pause before the next attempt.</summary>
     public TimeSpan Failed(ArchiveTask task, Exception failure)
     {
-        var text = LogSanitizer.Clean(failure.Message, 600);
+        var text = Printable.Excerpt(failure.Message, 600);
         lock (_gate)
         {
             var (_, count, loggedAt) = _problems.GetValueOrDefault(task);

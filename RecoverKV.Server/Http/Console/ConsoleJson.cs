@@ -42,7 +42,7 @@ internal static class ConsoleJson
     public static Task WriteErrorAsync(HttpContext http, int status, string message, bool isRefused = false)
     {
         if (!http.Response.HasStarted) http.Response.StatusCode = status;
-        return WriteLineAsync(http, new Failure(FailureText.OneLine(message), isRefused, status), http.RequestAborted);
+        return WriteLineAsync(http, new Failure(Printable.Line(message), isRefused, status), http.RequestAborted);
     }
 
     private static JsonStringEnumConverter<T> Names<T>()

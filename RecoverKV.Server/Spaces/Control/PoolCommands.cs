@@ -2,7 +2,6 @@ using System.Diagnostics;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
 
@@ -63,7 +62,7 @@ internal sealed class PoolCommands(IPoolNode host, PoolController controller, Sp
         try
         {
             var result = await DispatchAsync(command, principal);
-            if (AuditText(command) is { } text) host.Root.Audit(principal, LogSanitizer.Clean(text, 200));
+            if (AuditText(command) is { } text) host.Root.Audit(principal, Printable.Excerpt(text, 200));
             return result;
         }
         catch (SpaceException e)

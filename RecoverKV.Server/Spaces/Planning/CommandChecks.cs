@@ -1,6 +1,5 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
-using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -21,7 +20,7 @@ internal static class CommandChecks
 
     public static SurveyedNode RequireNode(this PoolSurvey survey, string? name) =>
         survey.Nodes.GetValueOrDefault(name ?? "")
-        ?? throw Invalid($"the pool has no node \"{LogSanitizer.Clean(name ?? "", 40)}\"; see `recoverkv pool list`");
+        ?? throw Invalid($"the pool has no node \"{Printable.Excerpt(name ?? "", 40)}\"; see `recoverkv pool list`");
 
     public static string[] RequireNodes(this PoolSurvey survey, string[] names) =>
         Array.ConvertAll(names, name => survey.RequireNode(name).Name);

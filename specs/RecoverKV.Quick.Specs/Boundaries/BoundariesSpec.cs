@@ -56,7 +56,7 @@ public sealed partial class BoundariesSpec
             ("Store", "Web"),
             ("Archive", "Store"),
             ("Spaces", "Common Store Archive"),
-            ("Monitoring", "Common Store Spaces"),
+            ("Monitoring", "Store Spaces"),
             ("Original", "Common Web Store"),
             ("ActorApi", "Store Spaces"),
             ("Etcd", "Common Web Store Spaces Monitoring"),

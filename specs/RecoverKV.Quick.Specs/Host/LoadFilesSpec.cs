@@ -235,7 +235,7 @@ public sealed class LoadFilesSpec
     [InlineData("{\"b\":{\"c\": 2}}", "--format json", "\"b\" = \"{\"c\":2}\"", 1)]
     [InlineData("""{"key":"YQ==","value":null}""", "--format etcd", "\"a\" = \"\"", 1)]
     [InlineData("é\t1\r\n", "--encoding windows-1252", "\"Ã©\" = \"1\"", 1)]
-    [InlineData("\uFEFFa\t\u001b[1\r\n", "--literal", "\"\\ufeffa\" = \"\\u001b[1\\r\"", 1)]
+    [InlineData("\uFEFFa\t\u001b[1\r\n", "--literal", "\"\\ufeffa\" = \"\\x1b[1\\r\"", 1)]
     public async Task An_option_decides_and_a_dry_run_needs_no_cluster(
         string content, string options, string shown, int count)
     {
@@ -276,7 +276,7 @@ public sealed class LoadFilesSpec
         Assert.Equal(
             """
             detected gzip, CRLF line endings, the delimiter ";"
-            skipped line 1 ("My \u001b]0;") as a title; use --no-header if it is data
+            skipped line 1 ("My \x1b]0;") as a title; use --no-header if it is data
             skipped line 2 ("key;value") as a header; use --no-header if it is data
             line 5: expected 2 fields, got 1
             skipped 1 blank line

@@ -1,9 +1,8 @@
-using System.Text;
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.LocalCluster;
-using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Specs.Client;
 using Spectre.Console;
@@ -26,8 +25,8 @@ public sealed class TerminalOutputSpec
     [InlineData("eda080", @"\xed\xa0\x80")]
     [InlineData("e280aee281a6e2808fd89ce280a8", @"\u202e\u2066\u200f\u061c\u2028")]
     [InlineData("c3a4e697a5f09f91a9e2808df09f92bb5c", "ä日👩\u200d💻\\")]
-    public void Controls_and_invalid_bytes_are_escaped_and_text_is_not(string hex, string shown) => Assert.Equal(
-        shown, Encoding.UTF8.GetString(ControlCharacters.Escape(Convert.FromHexString(hex), keepLayout: false)));
+    public void Controls_and_invalid_bytes_are_escaped_and_text_is_not(string hex, string shown) =>
+        Assert.Equal(shown, Printable.Escape(Convert.FromHexString(hex)));
 
     [Theory]
     [InlineData($"get {Key}", "", $"{ShownValue}\n")]

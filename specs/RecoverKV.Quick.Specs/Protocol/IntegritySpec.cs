@@ -123,7 +123,7 @@ public sealed class IntegritySpec
 
     [Theory]
     [InlineData("", "", "keys from the first one to the last one")]
-    [InlineData("a\nb", "", "keys from 'a?b' to the last one")]
+    [InlineData("a\nb", "", "keys from 'a\\nb' to the last one")]
     [InlineData("", "b", "keys from the first one up to but excluding 'b'")]
     public void A_slice_is_said_in_one_line(string from, string to, string words)
     {

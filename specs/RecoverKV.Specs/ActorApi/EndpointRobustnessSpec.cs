@@ -136,7 +136,7 @@ public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
 
         await AssertServingAsync();
         Assert.InRange(_node.Log.Count, 1, 3);
-        Assert.Contains("'?[2J?forged line'", _node.Log.First(), StringComparison.Ordinal);
+        Assert.Contains(@"'\x1b[2J\nforged line'", _node.Log.First(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Monitoring;
 
@@ -30,7 +31,7 @@ internal sealed record NodeView(
 
     /// <summary>Why a node is out of service or in trouble; null if it is not.</summary>
     public static string? ReasonOf(NodeStatus node, StatusOverview overview) => overview.ReasonOf(node) is { } reason
-        ? FailureText.OneLine(reason.Replace(" from this client", "", StringComparison.Ordinal))
+        ? Printable.Line(reason.Replace(" from this client", "", StringComparison.Ordinal))
         : null;
 
     // Nodes respond at slightly different times, so comparing them would give in-sync nodes a lag under load. A ZOMBIE

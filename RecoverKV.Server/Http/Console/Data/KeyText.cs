@@ -6,7 +6,7 @@ using RecoverKV.Client;
 namespace RecoverKV.Server.Http.WebConsole;
 
 /// <summary>
-/// Keys as the page shows them and as users type them: text with the escapes of <see cref="ControlCharacters"/>, and
+/// Keys as the page shows them and as users type them: text with the escapes of <see cref="Printable"/>, and
 /// with backslashes doubled, so that no two keys have the same text. A slash within a setting's name is <c>\/</c>.
 /// </summary>
 internal static partial class KeyText
@@ -21,8 +21,7 @@ internal static partial class KeyText
         foreach (var part in bytes.Split((byte)'\\'))
         {
             if (part.Start.Value > 0) text.Append(@"\\");
-            var escaped = Encoding.UTF8.GetString(ControlCharacters.Escape(bytes[part], keepLayout: false));
-            text.Append(escaped.Replace(@"\xff/", @"\/", StringComparison.Ordinal));
+            text.Append(Printable.Escape(bytes[part]).Replace(@"\xff/", @"\/", StringComparison.Ordinal));
         }
 
         return text.ToString();

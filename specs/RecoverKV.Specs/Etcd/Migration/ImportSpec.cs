@@ -120,7 +120,7 @@ public sealed class ImportSpec : IDisposable
         await etcd.Client.PutAsync(new string('l', 64 * 1024 + 1));
         await AssertFailsAsync(3, "has 65537 bytes, and no setting allows more than 65536", etcd.Url);
         await etcd.Client.PutAsync("\0grpc-\u001b[2J");
-        await AssertFailsAsync(3, @"the key ""\\u0000grpc-\\u001b\[2J"" has a prefix that .* reserves", etcd.Url);
+        await AssertFailsAsync(3, @"the key ""\\x00grpc-\\x1b\[2J"" has a prefix that .* reserves", etcd.Url);
 
         async Task CompactAsync() => await etcd.Client.CallAsync<CompactionResponse>(
             "etcdserverpb.KV/Compact", new CompactionRequest { Revision = await etcd.Client.PutAsync("k") });
