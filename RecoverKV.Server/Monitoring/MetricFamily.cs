@@ -1,6 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Globalization;
-using System.Text;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
 namespace RecoverKV.Server.Monitoring;
@@ -48,7 +46,7 @@ internal sealed class MetricFamily
     }
 
     /// <summary>Writes the series whose tags pass a filter. Observed values are written only once.</summary>
-    public void Write(StringBuilder text, Func<Tag[], bool> isShown)
+    public void Write(MetricsText text, Func<Tag[], bool> isShown)
     {
         List<Series> shown;
         lock (_series)
@@ -58,34 +56,15 @@ internal sealed class MetricFamily
         }
 
         if (shown.Count == 0) return;
-        text.Append(CultureInfo.InvariantCulture, $"# TYPE {Name} {_type}\n# HELP {Name} {_instrument.Description}\n");
+        text.Declare(Name, _type, _instrument.Description ?? "");
+        var bounds = _bounds.Select(bound => MetricsText.Text(bound));
         // Prometheus refuses a series that appears twice.
         foreach (var series in shown.DistinctBy(series => string.Join(',', series.Tags)))
         {
-            if (_type == "histogram") WriteHistogram(text, series);
-            else WriteSample(text, Name, series.Tags, series.Sum);
+            var labels = string.Join(',', series.Tags.Select(tag => MetricsText.Label(tag.Key, tag.Value)));
+            if (_type == "histogram") text.AddHistogram(Name, labels, bounds, i => series.Counts[i], series.Sum);
+            else text.Add(Name, labels, series.Sum);
         }
-    }
-
-    public static void WriteSample(StringBuilder text, string name, IEnumerable<Tag> tags, double value) => text
-        .Append(name).Append('{').AppendJoin(',', tags.Select(Label)).Append("} ").Append(Text(value)).Append('\n');
-
-    private static string Label(Tag tag) => $"{tag.Key.Replace('.', '_')}=\"{Text(tag.Value)}\"";
-
-    private static string Text(object? value) => value switch
-    {
-        double.PositiveInfinity => "+Inf",
-        bool flag => flag ? "true" : "false",
-        _ => FormattableString.Invariant($"{value}").Replace(@"\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n"),
-    };
-
-    private void WriteHistogram(StringBuilder text, Series series)
-    {
-        var total = 0L;
-        foreach (var (bucket, bound) in _bounds.Append(double.PositiveInfinity).Index())
-            WriteSample(text, $"{Name}_bucket", [.. series.Tags, new("le", bound)], total += series.Counts[bucket]);
-        WriteSample(text, $"{Name}_sum", series.Tags, series.Sum);
-        WriteSample(text, $"{Name}_count", series.Tags, total);
     }
 
     private Series? SeriesOf(ReadOnlySpan<Tag> tags)

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Numerics;
-using System.Text;
 
 namespace RecoverKV.Server.Monitoring;
 
@@ -31,9 +30,9 @@ internal sealed class PrometheusPage : IDisposable
     /// <summary>The current values of the series whose tags pass a filter.</summary>
     public string Read(Func<KeyValuePair<string, object?>[], bool> isShown)
     {
-        var text = new StringBuilder("# TYPE target_info gauge\n# HELP target_info Target metadata\n");
-        MetricFamily.WriteSample(
-            text, "target_info", [new("service.name", "recoverkv"), new("service.instance.id", _node)], 1);
+        var text = new MetricsText();
+        text.Declare("target_info", "gauge", "Target metadata");
+        text.Add("target_info", $"service_name=\"recoverkv\",{MetricsText.Label("service.instance.id", _node)}", 1);
         lock (_scraping)
         {
             try
@@ -43,7 +42,7 @@ internal sealed class PrometheusPage : IDisposable
             catch (AggregateException failures)
             {
                 // The other instruments have been read.
-                text.Append("# ").Append(failures.Message.ReplaceLineEndings(" ")).Append('\n');
+                text.Comment(failures.Message.ReplaceLineEndings(" "));
             }
 
             foreach (var family in _families.Values.OrderBy(family => family.Name, StringComparer.Ordinal))

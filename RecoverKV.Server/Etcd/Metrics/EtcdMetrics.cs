@@ -3,6 +3,7 @@ using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Etcd.Metrics;
