@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace RecoverKV.Actors.Configuration;
 
@@ -6,7 +7,7 @@ namespace RecoverKV.Actors.Configuration;
 /// Parses durations and sizes with HOCON's units, in any letter case. The unit is required, because the writer of a
 /// bare <c>300</c> may mean seconds where HOCON means milliseconds.
 /// </summary>
-internal static class Units
+internal static partial class Units
 {
     private static readonly Dictionary<string, decimal> Durations = Table(
     [
@@ -43,8 +44,18 @@ internal static class Units
     /// <summary>The milliseconds of a duration such as <c>2 seconds</c>; null if the text is not a duration.</summary>
     public static decimal? Milliseconds(string text) => Parse(text, Durations);
 
+    /// <summary>The seconds of a duration on a command line, such as <c>1h30m</c>; null for any other text.</summary>
+    public static double? Seconds(string text) => Terms.Match(text) is { Success: true } match
+        ? (double?)match.Groups["term"].Captures.Aggregate((decimal?)0, (sum, term) => sum + Milliseconds(term.Value))
+            / 1000
+        : null;
+
     /// <summary>The bytes of a size such as <c>16MB</c>; null if the text is not a size. 0 needs no unit.</summary>
     public static decimal? Bytes(string text) => text == "0" ? 0 : Parse(text, Sizes);
+
+    // In lower case only, because 1M may mean a month.
+    [GeneratedRegex(@"^(?<term>[0-9.]+ *(ms|milliseconds?|s|sec|seconds?|m|min|minutes?|h|hours?|d|days?) *)+\z")]
+    private static partial Regex Terms { get; }
 
     private static decimal? Parse(string text, Dictionary<string, decimal> units)
     {

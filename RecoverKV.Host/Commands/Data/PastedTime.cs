@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.Archive.Format;
 
 namespace RecoverKV.Host.Commands.Data;
@@ -33,7 +34,7 @@ internal sealed class PastedTime
     public static DateTimeOffset Parse(string text, DateTimeOffset now, string option = "--time")
     {
         var pasted = new PastedTime(text, option);
-        if (Durations.WithUnits(Regex.Replace(pasted._rest, " ago$", "")) is >= 0 and < 1e9 and { } seconds)
+        if (Units.Seconds(Regex.Replace(pasted._rest, " ago$", "")) is >= 0 and < 1e9 and { } seconds)
             return now.AddSeconds(-seconds);
         var time = pasted.UnixTime() ?? pasted.CalendarTime();
         return time <= now.AddMinutes(15)

@@ -112,14 +112,14 @@ internal static class Arguments
         string name, double defaultValue, string description, double min = 0.001, double max = Day)
     {
         var option = Parsed<double>(
-            name, description, Duration, DurationText(min, max), text => Durations.Parse(text, min, max));
+            name, description, Duration, DurationText(min, max), text => SecondsOf(text, min, max));
         option.DefaultValueFactory = _ => defaultValue;
         return option;
     }
 
     /// <summary>How long to wait, in seconds; may be 0.</summary>
     public static Option<double> Wait(string description) =>
-        Parsed<double>("--wait", description, Duration, DurationText(0, 1e9), text => Durations.Parse(text, 0, 1e9));
+        Parsed<double>("--wait", description, Duration, DurationText(0, 1e9), text => SecondsOf(text, 0, 1e9));
 
     /// <summary>A time to live, in seconds; 0 if it is not given.</summary>
     public static Option<double> TimeToLive(string description) =>
@@ -136,7 +136,7 @@ internal static class Arguments
     public static Option<int> Days(string name, int defaultValue, int max, string description)
     {
         var option = Parsed<int>(name, description, "N", $"a whole number of days from 1 to {max}", text =>
-            (RealOf(text, 1, max) ?? Durations.WithUnits(text) / Day) is >= 1 and var days
+            (RealOf(text, 1, max) ?? Units.Seconds(text) / Day) is >= 1 and var days
             && days <= max && double.IsInteger(days)
                 ? (int)days
                 : null);
@@ -225,7 +225,11 @@ internal static class Arguments
 
     private static long? LeaseOf(string text, long least) => LeaseIds.Parse(text) is { } id && id >= least ? id : null;
 
-    private static double? TimeToLiveOf(string text) => Durations.Parse(text, 0.001, 9e9);
+    /// <summary>A plain number of seconds, or a duration with units; null if it is neither or out of range.</summary>
+    public static double? SecondsOf(string text, double min, double max) =>
+        RealOf(text, min, max) ?? (Units.Seconds(text) is { } total && total >= min && total <= max ? total : null);
+
+    private static double? TimeToLiveOf(string text) => SecondsOf(text, 0.001, 9e9);
 
     private static string DurationText(double min, double max) =>
         $"{DurationExamples}, from {min.ToString(CultureInfo.InvariantCulture)} to {(long)max} seconds";

@@ -29,7 +29,7 @@ public sealed class CommandLineSpec
     [InlineData("", null)]
     [InlineData("NaN", null)]
     public void A_duration_is_seconds_or_has_units(string text, double? seconds) =>
-        Assert.Equal(seconds, Durations.Parse(text, 0.001, 86_400));
+        Assert.Equal(seconds, Arguments.SecondsOf(text, 0.001, 86_400));
 
     [Theory]
     [InlineData("get k", "--timeout")]
