@@ -2,6 +2,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Client.Contracts.Principal;
+using static RecoverKV.Server.ShellWord;
 
 namespace RecoverKV.Host.Commands;
 
@@ -25,11 +26,11 @@ internal static class LockoutCheck
                 "Set up TLS, or set recoverkv.auth.passwords-without-tls = on on every node");
         if (caller.User is { } name)
         {
-            await RequireRootAsync(client, name, "--user", $"user add {Word(name)} --role root", cancellation);
+            await RequireRootAsync(client, name, "--user", $"user add {Posix(name)} --role root", cancellation);
             if (caller.Login == LoginStatus.Done) return;
             throw Refusal(
                 $"the login as {Quote(name)} failed",
-                $"Give the right password, or run `recoverkv user passwd {Word(name)}{client.SpaceArgument}`");
+                $"Give the right password, or run `recoverkv user passwd {Posix(name)}{client.SpaceArgument}`");
         }
 
         if (caller.Certificate is { } certificate && Of(certificate).Name is { Length: > 0 } subject)
@@ -37,7 +38,7 @@ internal static class LockoutCheck
             // A node's certificate only opens the connection, as in a pod, unless it has been made an administrator.
             if (NodeCertificate.NodesOf(certificate).Count == 0)
             {
-                var add = $"user add {Word(subject)} --no-password --role root";
+                var add = $"user add {Posix(subject)} --no-password --role root";
                 await RequireRootAsync(client, subject, "your certificate", add, cancellation);
                 return;
             }
@@ -96,7 +97,7 @@ internal static class LockoutCheck
         if (IsRoot(user)) return;
         throw Refusal(
             $"{source} names the user {Quote(name)}, which {(user is null ? "does not exist" : "lacks the role root")}",
-            $"Run `recoverkv {(user is null ? add : $"user grant-role {Word(name)} root")}{client.SpaceArgument}`, or "
+            $"Run `recoverkv {(user is null ? add : $"user grant-role {Posix(name)} root")}{client.SpaceArgument}`, or "
             + "use --user root");
     }
 
@@ -121,11 +122,6 @@ internal static class LockoutCheck
             return null;
         }
     }
-
-    /// <summary>A name as one argument of a shell.</summary>
-    private static string Word(string name) => name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
-        ? name
-        : $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private static CommandFailedException Refusal(string reason, string remedy) =>
         new($"enabling authentication would lock you out: {reason}. {remedy}. To enable it anyway, use --force");

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RecoverKV.Client;
+using RecoverKV.Server;
 using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.Commands;
@@ -35,8 +36,8 @@ internal static class MemberText
     {
         var contacts = cluster.Members.Where(member => member.IsInSync && member != added).DefaultIfEmpty(added);
         return Printable.Line(
-            $"recoverkv node --name {Quote(added.Name)} --address {Quote(added.Address)} "
-            + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}"
+            $"recoverkv node --name {ShellWord.Posix(added.Name)} --address {ShellWord.Posix(added.Address)} "
+            + $"--join {ShellWord.Posix(string.Join(',', contacts.Select(member => member.Address)))}"
             + (added.IsObserver ? " --observer" : ""));
     }
 
@@ -65,9 +66,4 @@ internal static class MemberText
 
     private static string Role(ClusterMember member) =>
         member.IsObserver ? "observer" : member.IsLearner ? "learner" : "member";
-
-    // For a POSIX shell, to which the brackets of an IPv6 address are a pattern.
-    private static string Quote(string text) => text.All(c => char.IsAsciiLetterOrDigit(c) || "-_.,:".Contains(c))
-        ? text
-        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

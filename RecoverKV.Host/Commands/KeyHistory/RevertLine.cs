@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands.Options;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands.KeyHistory;
 
@@ -14,7 +15,7 @@ internal static class RevertLine
         // Shells disagree on how to quote the other keys, and Windows has two of them.
         var text = Encoding.UTF8.GetString(key.Bytes.Span);
         var isText = !text.StartsWith('-') && text.All(
-            c => IsPlain(c) || !OperatingSystem.IsWindows() && c is >= ' ' and <= '~' and not ('\'' or '\\'));
+            c => ShellWord.IsPlain(c) || !OperatingSystem.IsWindows() && c is >= ' ' and <= '~' and not ('\'' or '\\'));
         var named = isText ? Quote(text) : $"{Convert.ToHexStringLower(key.Bytes.Span)} --hex";
         var line = $"revert {(key.Length == 0 ? AllKeys.Name : isPrefix ? $"{named} --prefix" : named)} {target}";
         return context.ShellSpace is null ? string.Join(' ', ["recoverkv", line, .. Connection(parsed)]) : line;
@@ -40,10 +41,5 @@ internal static class RevertLine
         if (given.ContainsKey(UserArguments.WithoutTls)) yield return UserArguments.WithoutTls;
     }
 
-    private static bool IsPlain(char c) => char.IsLetterOrDigit(c) || "-_./:".Contains(c);
-
-    private static string Quote(string text) => Printable.Escape(
-        text.Length > 0 && text.All(IsPlain) ? text
-        : OperatingSystem.IsWindows() ? $"\"{text.TrimEnd('\\')}\""
-        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'");
+    private static string Quote(string text) => Printable.Escape(ShellWord.Local(text));
 }

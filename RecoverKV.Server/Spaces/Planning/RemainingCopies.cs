@@ -57,9 +57,7 @@ internal sealed class RemainingCopies(PoolSurvey survey, PoolCommand.FindCopies 
         // A live store uploads its last writes before it is erased. Any other live one is its successor.
         if (NamedStore.All(survey, _name) is [{ IsLive: true, Info.Id: var live }, ..])
             stores = IsErased(live) ? stores.Union([live]) : stores.Except([live]);
-        var url = location.All(c => char.IsLetterOrDigit(c) || "-_./:".Contains(c))
-            ? location
-            : $"'{location.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        var url = ShellWord.Posix(location);
         return stores.Order().Select(id =>
             $"{(IsErased(id) ? "a copy of" : "another store named")} {_name} remains in the archive {location}; to "
             + $"remove it, run: recoverkv archive purge {url} --space {_name} --confirm {_name} --cluster {id}");
