@@ -5,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
+using RecoverKV.Client;
 using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Host;
@@ -28,9 +29,9 @@ internal sealed class OutOfMemoryExit
     private OutOfMemoryExit(NodeSettings settings)
     {
         // .NET also throws the exception for a thread that cannot start, whichever limit stopped it.
-        var message = $"out of memory: raise recoverkv.memory-limit (now {settings.Memory.Limit >> 20}MiB) and the "
-            + "memory of the container or machine, and restart the node. If memory is not short, a thread could not "
-            + "start: raise the limits on threads and open files (ulimit -n)";
+        var message = $"out of memory: raise recoverkv.memory-limit (now {ByteSize.Down(settings.Memory.Limit)}) "
+            + "and the memory of the container or machine, and restart the node. If memory is not short, a thread "
+            + "could not start: raise the limits on threads and open files (ulimit -n)";
         var entry = new LoggedEvent(LogEvents.NodeFailed, message) { Source = nameof(OutOfMemoryExit) };
         var isJson = settings.LogFormat == LogFormat.Json;
         var line = isJson ? LogLines.Json(settings.Self.Node.Name, entry) : LogLines.Text(entry);

@@ -6,6 +6,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Scan;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Client.Wire;
@@ -53,7 +54,7 @@ internal sealed class StoredDataCheck(
             // No data exceeds the quota under which it was written.
             Report(
                 isNew: own.Quota is { } present ? quota < present : own.Bytes > quota,
-                $"The keys and values take {Show(own.Bytes)}, and the memory quota is {Show(quota)}",
+                $"The keys and values take {ByteSize.Down(own.Bytes)}, and the memory quota is {ByteSize.Down(quota)}",
                 quota < settings.Memory.Quota
                     ? "raise recoverkv.quota.memory"
                     : "give the node more memory (recoverkv.memory-limit, recoverkv.quota.memory)");
@@ -70,15 +71,14 @@ internal sealed class StoredDataCheck(
 
         if (!Fills(used, shared)) return;
         Report(
-            isNew: !isShort, $"The key spaces take {Show(used)}, and the node has {Show(shared)} of memory for them",
+            isNew: !isShort,
+            $"The key spaces take {ByteSize.Down(used)}, and the node has {ByteSize.Down(shared)} of memory for them",
             "give the node more memory (recoverkv.memory-limit), or move spaces to other nodes"
             + (settings.HasAutoQuota ? "" : ", or lower recoverkv.quota.memory, which the default space reserves"));
     }
 
     // As in the status, a store is full within a 64th of its limit.
     private static bool Fills(long bytes, long limit) => bytes + limit / 64 > limit;
-
-    private static string Show(long bytes) => $"{bytes >> 20}MiB";
 
     private static long FileBytes(string data) => new[] { CheckpointFile.Name, JournalFile.Name }
         .SelectMany(name => JournalFile.Files(Path.Combine(data, name)))
@@ -105,7 +105,7 @@ internal sealed class StoredDataCheck(
             var most = (quota + settings.Memory.Heap) / 2;
             return replica.Measure(most) is var (bytes, isAll) && (isAll || bytes > quota)
                 ? new Use(bytes)
-                : throw new NodeFailedException($"loading it takes more than {Show(most)}");
+                : throw new NodeFailedException($"loading it takes more than {ByteSize.Down(most)}");
         }
         catch (Exception e) when (PeerConnector.IsFailure(e) || e is NodeFailedException or SqliteException
             or FormatException or InvariantViolationException or InvalidCastException or InvalidOperationException

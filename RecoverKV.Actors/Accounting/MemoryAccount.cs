@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Accounting;
@@ -117,8 +118,8 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     {
         lock (_gate)
         {
-            return $"{Stopped}: it needs at least {(WithMargin(needed) >> 20) + 1} MiB, and {node} has "
-                + $"{Math.Max(0, limits.Ceiling - Stored - limits.Replica) >> 20} MiB left. Raise "
+            return $"{Stopped}: it needs at least {ByteSize.Up(WithMargin(needed))}, and {node} has "
+                + $"{ByteSize.Down(limits.Ceiling - Stored - limits.Replica)} left. Raise "
                 + "recoverkv.memory-limit, or move or delete a space";
         }
     }
@@ -248,6 +249,6 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     private long WithMargin(long bytes) => bytes + bytes / 8 + limits.Unit;
 
     private MemoryShortageException Shortage(MemoryClaim claim) => new(
-        $"{node} lacks the memory for data and key history of more than {claim.Bytes >> 20} MiB. Raise "
-        + $"recoverkv.memory-limit, which gives it a heap of {limits.Heap >> 20} MiB.");
+        $"{node} lacks the memory for data and key history of more than {ByteSize.Down(claim.Bytes)}. Raise "
+        + $"recoverkv.memory-limit, which gives it a heap of {ByteSize.Down(limits.Heap)}.");
 }

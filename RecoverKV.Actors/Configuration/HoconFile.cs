@@ -1,3 +1,5 @@
+using RecoverKV.Client;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
@@ -39,7 +41,7 @@ internal static class HoconFile
             var bytes = TextFile.ReadBytes(file, MaxBytes);
             if (bytes.Length > MaxBytes)
                 throw new InvalidSettingsException(
-                    $"The configuration file is larger than {SettingsReader.ShowSize(MaxBytes)}.");
+                    $"The configuration file is larger than {ByteSize.Exact(MaxBytes)}.");
             return Decode(bytes);
         }
         catch (InvalidSettingsException e)

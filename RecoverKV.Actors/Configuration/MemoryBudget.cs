@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Accounting;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.Configuration;
 
@@ -122,7 +123,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     {
         var size = read.SizeOrAuto(path, least, most);
         if (size is null || size <= fitting) return size;
-        WarnOfExcess(read, path, SettingsReader.ShowSize(size.Value), $"{fitting / MiB}MiB");
+        WarnOfExcess(read, path, ByteSize.Exact(size.Value), ByteSize.Down(fitting));
         return fitting;
     }
 
@@ -143,21 +144,21 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     {
         var given = read.SizeOrAuto(Path, 2 * Base, 1024 * 1024 * 1024 * MiB);
         if (given > machine)
-            read.Warn(Path, $"this process has only {SettingsReader.ShowSize(machine)}, which is used instead");
+            read.Warn(Path, $"this process has only {ByteSize.Exact(machine)}, which is used instead");
         var limit = Math.Min(given ?? machine / sharers, machine);
         var budget = new MemoryBudget(limit, frameSize) { IsExplicit = given is not null };
         // It cannot be lowered, because all nodes must agree on it.
         if (frameSize > budget.Frame)
             read.Warn(
                 "frame-size",
-                $"many messages of this size at once need {FramesInLimit * frameSize / MiB}MiB of memory, but this "
-                + $"node has {limit / MiB}MiB (recoverkv.{Path}); as the sequencer, it refuses writes above "
-                + $"{budget.MaxWrite / MiB}MiB");
+                $"many messages of this size at once need {ByteSize.Down(FramesInLimit * frameSize)} of memory, "
+                + $"but this node has {ByteSize.Down(limit)} (recoverkv.{Path}); as the sequencer, it refuses "
+                + $"writes above {ByteSize.Down(budget.MaxWrite)}");
         return budget with { Total = new NodeBuffers(budget) };
     }
 
     private void WarnOfExcess(SettingsReader read, string path, string given, string used) => read.Warn(
-        path, $"{given} is too much for a node with {Limit / MiB}MiB of memory (recoverkv.{Path}); using {used}");
+        path, $"{given} is too much for a node with {ByteSize.Down(Limit)} of memory (recoverkv.{Path}); using {used}");
 
     // Where the heap is limited, .NET reports that limit as the available memory. The threshold is 90% of the whole.
     private static long MachineOf(GCMemoryInfo gc)

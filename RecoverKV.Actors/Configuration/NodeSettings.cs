@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -227,8 +228,8 @@ public sealed partial record NodeSettings
         if (pool.MemoryFactor > 1)
             read.Warn(
                 "overbook.memory",
-                $"whatever the key spaces reserve, this node has {memory.Quota >> 20}MiB for keys and values. Beyond "
-                + "that, it refuses writes or leaves replicas stopped");
+                $"whatever the key spaces reserve, this node has {ByteSize.Down(memory.Quota)} for keys and "
+                + "values. Beyond that, it refuses writes or leaves replicas stopped");
 
         return new NodeSettings
         {

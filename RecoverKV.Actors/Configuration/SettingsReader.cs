@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -193,7 +194,8 @@ internal sealed class SettingsReader
             ? (long)size
             : Refuse(
                 path, Quote(text),
-                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB")
+                $"a size from {ByteSize.Exact(least)} to {ByteSize.Exact(most)} with a unit such as B, kB, KiB, "
+                + "MB or MiB")
                 ? Size(path, least, most) : most;
     }
 
@@ -223,13 +225,6 @@ internal sealed class SettingsReader
     public static string Full(string path) => $"{Root}.{path}";
 
     public static string Quote(string text) => text.Length == 0 ? "" : $"\"{text}\"";
-
-    public static string ShowSize(long bytes) => bytes switch
-    {
-        >= 1024 * 1024 when bytes % (1024 * 1024) == 0 => $"{bytes / (1024 * 1024)}MiB",
-        >= 1024 when bytes % 1024 == 0 => $"{bytes / 1024}KiB",
-        _ => $"{bytes}B",
-    };
 
     public static string ShowDuration(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds}ms");

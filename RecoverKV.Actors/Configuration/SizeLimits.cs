@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Configuration;
@@ -36,9 +37,8 @@ internal sealed record SizeLimits(int Key, int Value)
         var maxValue = RequestLimits.LongestValue(frameSize, key ?? SmallDefault.Key);
         if (maxValue < 1)
             throw InvalidSettingsException.Expected(
-                SettingsReader.Full(KeyPath), SettingsReader.ShowSize(key ?? SmallDefault.Key),
-                "a size that leaves space for values within recoverkv.frame-size = "
-                + $"{SettingsReader.ShowSize(frameSize)}");
+                SettingsReader.Full(KeyPath), ByteSize.Exact(key ?? SmallDefault.Key),
+                $"a size that leaves space for values within recoverkv.frame-size = {ByteSize.Exact(frameSize)}");
         var value = read.IsSet(ValuePath) || maxValue < SmallDefault.Value
             ? (int)read.Size(ValuePath, 1, maxValue)
             : (int?)null;
@@ -61,9 +61,9 @@ internal sealed record SizeLimits(int Key, int Value)
         Agreed =
         [
             new Setting("recoverkv.members", $"[{string.Join(", ", members)}]"),
-            new Setting("recoverkv.frame-size", SettingsReader.ShowSize(options.FrameSize)),
-            new Setting(SettingsReader.Full(KeyPath), SettingsReader.ShowSize(Key)),
-            new Setting(SettingsReader.Full(ValuePath), SettingsReader.ShowSize(Value)),
+            new Setting("recoverkv.frame-size", ByteSize.Exact(options.FrameSize)),
+            new Setting(SettingsReader.Full(KeyPath), ByteSize.Exact(Key)),
+            new Setting(SettingsReader.Full(ValuePath), ByteSize.Exact(Value)),
         ],
     };
 }

@@ -83,8 +83,8 @@ internal sealed class Joiner(
             .ConfigureAwait(false);
         if (list is not { Status: MembershipStatus.Done, View: { } cluster }) return Refusal(list);
         if (cluster.FrameBytes != settings.FrameSize)
-            return $"recoverkv.frame-size is {SettingsReader.ShowSize(settings.FrameSize)} on this node, but "
-                + $"{SettingsReader.ShowSize(cluster.FrameBytes)} in the cluster";
+            return $"recoverkv.frame-size is {ByteSize.Exact(settings.FrameSize)} on this node, but "
+                + $"{ByteSize.Exact(cluster.FrameBytes)} in the cluster";
         if (settings.Pool.IsSpare || HasView) return null;
         if (former != Guid.Empty && cluster.Cluster != former)
             return "its data directory belongs to another cluster than its contacts";

@@ -5,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
@@ -285,7 +286,7 @@ internal sealed class Checkpointer(
     {
         log.Write(
             LogEvents.CheckpointWritten,
-            $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes >> 20} MiB",
+            $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {ByteSize.Down(done.Bytes)}",
             ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
         core.Checkpoints.Saved(_current!);
         if (_isJournalDamaged && !_isDamaged) RewriteJournal?.Invoke(done.Head.Base);

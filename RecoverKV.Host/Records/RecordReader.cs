@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Records;
 
@@ -101,7 +102,7 @@ internal sealed class RecordReader(
             Advance(length);
             if (end >= 0 || _last) break;
             if (Position - start > (long)maxRecordBytes + MaxSkippedBytes)
-                throw new UsageException($"line {line}: no end of the line within {Position - start >> 20} MiB");
+                throw new UsageException($"line {line}: no end of the line within {ByteSize.Down(Position - start)}");
             await FillAsync(cancellation);
         }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RecoverKV.Client;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Parsers;
 
@@ -24,7 +25,8 @@ internal sealed class SettingsParser(bool isYaml) : RecordParser
     public override int Read(ReadOnlySpan<byte> data, bool last, out InputRecord item)
     {
         item = default;
-        if (data.Length > MaxBytes) throw new UsageException($"nested settings are limited to {MaxBytes >> 20} MiB");
+        if (data.Length > MaxBytes)
+            throw new UsageException($"nested settings are limited to {ByteSize.Down(MaxBytes)}");
         if (!last) return -1;
         _records ??= (isYaml ? YamlTree.Read(data) : ReadJson(data)).Flatten(ValuesAndArrays).GetEnumerator();
         if (!_records.MoveNext()) return -1;

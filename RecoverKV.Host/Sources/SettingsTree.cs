@@ -32,7 +32,7 @@ internal sealed record SettingsTree(long Line, string? Text, List<(string Name, 
         IEnumerable<InputRecord> Leaves(SettingsTree node, string path, byte[] key)
         {
             if ((bytes += BytesPerNode + key.Length + (node.Text?.Length ?? 0)) > MaxBytes)
-                throw Error(node.Line, $"the settings expand to more than {MaxBytes >> 20} MiB");
+                throw Error(node.Line, $"the settings expand to more than {ByteSize.Down(MaxBytes)}");
             if (!node.IsObject) valuesAndArrays.Add(key);
             if (node.Children.Count > 0)
                 return node.Children.SelectMany(child =>

@@ -53,7 +53,7 @@ internal static class PoolRestore
     }
 
     private static string OptionsOf(SpaceRecord space, int replicas) =>
-        $" --quota {(space.Quota + (1 << 20) - 1) >> 20}MiB --replicas {replicas}"
+        $" --quota {ByteSize.Up(space.Quota)} --replicas {replicas}"
         + (space.EtcdPort > 0 ? $" --etcd-port {space.EtcdPort}" : "")
         + (space.RateLimit > 0 ? $" --rate-limit {space.RateLimit}" : "")
         + (space.UserRateLimit > 0 ? $" --user-rate-limit {space.UserRateLimit}" : "");

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
@@ -128,12 +129,12 @@ internal sealed class SnapshotCopy
             yield return "one of the file's two meta pages is invalid, so the data may lack etcd's last transaction";
         if (_isCorrupt) yield return "etcd had raised its CORRUPT alarm, so its members may have had different data";
         if (_index.HasLostHistory)
-            yield return $"only the newest {SnapshotIndex.MaxHistoryBytes >> 20} MiB of the key history are copied; "
-                + $"revisions below {_index.Compacted} are compacted";
+            yield return $"only the newest {ByteSize.Down(SnapshotIndex.MaxHistoryBytes)} of the key history are "
+                + $"copied; revisions below {_index.Compacted} are compacted";
         if (_withoutLease > 0) yield return $"{_withoutLease} keys name a lease that etcd lacks, and never expire";
         if (_largestValue > SizeLimits.Default.Value)
             yield return $"a value has {_largestValue} bytes; give the nodes a recoverkv.limits.value of at least "
-                + $"that, and recoverkv.frame-size = {FrameSize >> 20}MiB";
+                + $"that, and recoverkv.frame-size = {ByteSize.Down(FrameSize)}";
         foreach (var warning in _users.Warnings.Concat(_leases.Warnings())) yield return warning;
     }
 }

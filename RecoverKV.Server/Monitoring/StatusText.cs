@@ -64,7 +64,7 @@ internal static class StatusText
         nodes.Where(node => node.IsServing).Select(node => node.Figures?.History).MinBy(history => history?.Revision)
             is { } furthest
             ? "\n" + TextTable.Wrap($"history: {Reach(furthest.Revision, furthest.Time)}"
-                + (furthest.DiskBytes > 0 ? $", with {(furthest.DiskBytes >> 20) + 1} MiB on disk" : ""))
+                + (furthest.DiskBytes > 0 ? $", with {ByteSize.Up(furthest.DiskBytes)} on disk" : ""))
             : "";
 
     private static string Memory(MemoryFigures memory) => TextTable.Wrap(

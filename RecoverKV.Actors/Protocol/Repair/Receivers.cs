@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol.Repair;
@@ -189,7 +190,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             context.Log(
                 LogEvents.WritesSlowed,
                 $"{context.Self} is slowing writes by up to half so that {peer.Member.Node} can catch up, because the "
-                + $"journal has grown by {Sizes.Journal >> 20} MiB since the checkpoint that it copies");
+                + $"journal has grown by {ByteSize.Down(Sizes.Journal)} since the checkpoint that it copies");
         }
 
         if (peer.Brake is null or 0) peer.Brake = Math.Max(MinWriteRate, Math.Max(link, writes) / 2);

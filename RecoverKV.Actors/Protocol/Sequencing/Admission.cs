@@ -1,4 +1,5 @@
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -131,7 +132,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         if (request.Encoded.Length > context.Options.MaxWriteBytes)
         {
             return (WriteStatus.Full, $"{context.Self.Node} has memory only for writes of up to "
-                + $"{context.Options.MaxWriteBytes >> 20} MiB (recoverkv.memory-limit)");
+                + $"{ByteSize.Down(context.Options.MaxWriteBytes)} (recoverkv.memory-limit)");
         }
 
         // The members of the next view are not known yet, or the log has yet to say where key history begins.

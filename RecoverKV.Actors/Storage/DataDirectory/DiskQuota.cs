@@ -1,8 +1,8 @@
-using System.Globalization;
 using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.HistoryFiles;
+using RecoverKV.Client;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -182,9 +182,6 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         return (all, quarantined);
     }
 
-    private static string Words(long left, string of, long needed) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{Mebi(left)} MiB of {of} are left, and checkpoints may need {Mebi(needed)} MiB");
-
-    private static long Mebi(long bytes) => Math.Max(0, bytes) >> 20;
+    private static string Words(long left, string of, long needed) =>
+        $"{ByteSize.Down(left)} of {of} are left, and checkpoints may need {ByteSize.Down(needed)}";
 }

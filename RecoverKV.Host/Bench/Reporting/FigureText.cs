@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Client;
 
 namespace RecoverKV.Host.Bench.Reporting;
 
@@ -63,8 +64,8 @@ internal static class FigureText
             yield return $"all nodes ALIVE {Seconds(report.Recoveries.Max(r => r.Alive))} after restart";
         foreach (var node in report.Nodes)
             yield return $"{node.Node}: "
-                + $"{(node.ResidentBytes == 0 ? "down" : $"{Megabytes(node.ResidentBytes)} of memory")}, "
-                + $"{Megabytes(node.DataBytes)} of data";
+                + $"{(node.ResidentBytes == 0 ? "down" : $"{ByteSize.Short(node.ResidentBytes)} of memory")}, "
+                + $"{ByteSize.Short(node.DataBytes)} of data";
         yield return $"acknowledged {Number(report.Check.Acknowledged)}, read back {Number(report.Check.ReadBack)}, "
             + $"wrong {Number(report.Check.Wrong)}";
     }
@@ -83,6 +84,4 @@ internal static class FigureText
         ms switch { >= 100 => "F0", >= 10 => "F1", >= 1 => "F2", _ => "F3" }, CultureInfo.InvariantCulture);
 
     private static string Seconds(double seconds) => string.Create(CultureInfo.InvariantCulture, $"{seconds:F2} s");
-
-    private static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:N0} MB");
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
@@ -35,8 +34,7 @@ internal static class LimitsCommands
 
     private static int Print(Terminal terminal, ParseResult parsed, ClusterLimits limits)
     {
-        var text = $"key    {SettingsReader.ShowSize(limits.MaxKeyBytes)}\n"
-            + $"value  {SettingsReader.ShowSize(limits.MaxValueBytes)}";
+        var text = $"key    {ByteSize.Exact(limits.MaxKeyBytes)}\nvalue  {ByteSize.Exact(limits.MaxValueBytes)}";
         JsonOutput.Print(terminal, parsed, text, json =>
         {
             json.WriteNumber("maxKeyBytes", limits.MaxKeyBytes);

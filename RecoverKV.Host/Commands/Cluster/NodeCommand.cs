@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Client;
 using RecoverKV.Host.Commands.Changes;
 using RecoverKV.Host.Native;
 using RecoverKV.Server;
@@ -66,8 +67,8 @@ internal static class NodeCommand
         if (check.Problems.Exists(e => e is InvalidSettingsException { IsTransient: false })) return ExitCode.Usage;
         if (settings is null || check.Problems.Count > 0) return ExitCode.NotDone;
         terminal.Out.WriteLine(
-            $"{settings.Self.Node} passed the check. It has {settings.Memory.Limit >> 20}MiB of memory, of which "
-            + $"{settings.Quota.Memory >> 20}MiB are for keys and values.");
+            $"{settings.Self.Node} passed the check. It has {ByteSize.Down(settings.Memory.Limit)} of memory, of which "
+            + $"{ByteSize.Down(settings.Quota.Memory)} are for keys and values.");
         if (clients.Length > 0) terminal.Out.WriteLine("etcd's port accepts each --client-cert.");
         if (check.InUse.Count > 0)
             terminal.Out.WriteLine(

@@ -116,8 +116,9 @@ internal sealed class RestoreCommand
         Plan plan, BackupNeeds needs, (BackupInfo Backup, Guid Cluster) restored, RestoreEdit edit, Point? point)
     {
         _terminal.Error.WriteLine(
-            $"{Failures.Prefix}note: the data takes {MiB(needs.Memory)} of quota.memory. Each node needs more than "
-            + $"{MiB(needs.MemoryLimit)} of memory, and about {MiB(needs.Disk)} of disk space");
+            $"{Failures.Prefix}note: the data takes {ByteSize.Up(needs.Memory)} of quota.memory. Each node needs "
+            + $"more than {ByteSize.Up(needs.MemoryLimit)} of memory, and about {ByteSize.Up(needs.Disk)} of disk "
+            + "space");
         BumpRevisionOption.Report(_terminal, restored.Backup, edit, plan.Bump);
         JsonOutput.Print(
             _terminal, plan.Parsed,
@@ -134,7 +135,5 @@ internal sealed class RestoreCommand
                 json.WriteNumber("diskBytes", needs.Disk);
                 json.WriteEndObject();
             });
-
-        static string MiB(long bytes) => $"{(bytes + (1 << 20) - 1) >> 20} MiB";
     }
 }

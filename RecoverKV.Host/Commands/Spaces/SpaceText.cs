@@ -186,7 +186,5 @@ internal static class SpaceText
         nodes.Where(node => node.Problem is not null).Select(
             (node, i) => (i == 0 ? "\n" : "") + TextTable.Wrap(Printable.Line($"{node.Node}: {node.Problem}"))));
 
-    private static string Size(long? bytes) => bytes is null ? Unknown : bytes >= 1L << 30
-        ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1073741824.0:0.#}GiB")
-        : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.#}MiB");
+    private static string Size(long? bytes) => bytes is { } known ? ByteSize.Short(known) : Unknown;
 }

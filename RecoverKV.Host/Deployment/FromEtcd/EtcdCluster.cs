@@ -40,7 +40,7 @@ internal sealed class EtcdCluster
         // Nodes with different limits refuse each other.
         var bytes = RequestLimits.Max();
         string[] limits = _members.TrueForAll(one => one.Member.RequestBytes == 0) ? []
-            : [$"limits.value = {bytes}B", $"frame-size = {SizeLimits.FrameFor(bytes) >> 20}MiB"];
+            : [$"limits.value = {bytes}B", $"frame-size = {ByteSize.Down(SizeLimits.FrameFor(bytes) ?? 0)}"];
         var advertise = NodeFile.List(_members.SelectMany(
             one => one.Member.Advertised.Select(url => $"{IdOf(one.Member)}@{url.Endpoint}")).Distinct());
         Nodes = _members.ConvertAll(one => new NodeFile(SelfOf(one.Member), NodeRole.Member, "")

@@ -5,6 +5,7 @@ using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Store;
 
@@ -39,7 +40,8 @@ internal sealed class SnapshotUpload(
             // The next sequencer continues after the newest snapshot, and would skip the log that leads up to it.
             while (logEnd() < name.End.Uid) await Task.Delay(50, cancellation);
             await archive.WriteAsync(name.Path, manifest.ToByteArray(), cancellation);
-            health.Log(LogEvents.ArchiveSnapshot, $"Archived a snapshot at {name.End}, {manifest.Bytes >> 20} MiB");
+            health.Log(
+                LogEvents.ArchiveSnapshot, $"Archived a snapshot at {name.End}, {ByteSize.Down(manifest.Bytes)}");
             return _draft;
         }
         finally

@@ -152,7 +152,7 @@ internal sealed class SnapshotService(Backend backend)
             if (left >= needed) return;
             throw Failed(
                 StatusCode.ResourceExhausted,
-                $"it needs {needed >> 20} MiB in the node's data directory, and {Math.Max(0, left) >> 20} MiB are "
+                $"it needs {ByteSize.Down(needed)} in the node's data directory, and {ByteSize.Down(left)} are "
                 + $"left; `recoverkv backup{backend.Settings.Remedies.SpaceArgument}` needs no space there");
         }
     }

@@ -26,13 +26,13 @@ internal sealed class SpaceUpdate(IPoolNode host, PoolController controller) : C
             if (placement.FreeOn(node) < after.Memory - before.Memory)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{node} has the memory for a quota of {Placement.Show(reserved + placement.FreeOn(node))} at most"
+                    $"{node} has the memory for a quota of {ByteSize.Down(reserved + placement.FreeOn(node))} at most"
                     + QuotaHint(survey, old));
             if (placement.FreeDiskOn(node) < after.Disk - before.Disk)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"that quota needs {Placement.Show(after.Disk - before.Disk)} more of the disk of {node}, which "
-                    + $"has {Placement.Show(placement.FreeDiskOn(node))} unreserved{QuotaHint(survey, old)}");
+                    $"that quota needs {ByteSize.Down(after.Disk - before.Disk)} more of the disk of {node}, which "
+                    + $"has {ByteSize.Down(placement.FreeDiskOn(node))} unreserved{QuotaHint(survey, old)}");
         }
 
         return command.Options?.Replicas is { } count && count != space.Target.Length

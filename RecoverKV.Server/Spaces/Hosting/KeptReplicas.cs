@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Storage.HistoryFiles;
+using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -71,8 +72,9 @@ internal sealed class KeptReplicas(
                 if (local.Own != _listed) return;
                 Delete(entry, new LoggedEvent(
                     LogEvents.KeptDataEvicted,
-                    $"Deleted {entry.Data} ({entry.Bytes >> 20} MiB) early, because the disk is running short. This "
-                    + $"node can no longer undo the deletion or replacement of the key space {entry.Space.Name}."));
+                    $"Deleted {entry.Data} ({ByteSize.Down(entry.Bytes ?? 0)}) early, because the disk is running "
+                    + "short. This node can no longer undo the deletion or replacement of the key space "
+                    + $"{entry.Space.Name}."));
             }
         }
     }

@@ -112,7 +112,8 @@ internal static class SpaceFiles
         if (bytes > memory)
             throw new SpaceException(
                 SpaceError.NoCapacity,
-                $"the data needs {(bytes >> 20) + 1} MiB of memory, but one of its nodes has {memory >> 20} MiB left");
+                $"the data needs {ByteSize.Up(bytes)} of memory, but one of its nodes has "
+                + $"{ByteSize.Down(memory)} left");
     }
 
     /// <summary>Reads a stopped replica, including what it has quarantined. Null if nothing is usable.</summary>

@@ -32,7 +32,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
         var replica = host.Find(Space.Id)!;
         if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))
-            throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {(used >> 20) + 1}MiB");
+            throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {ByteSize.Up(used)}");
 
         await using var client = await replica.Store.ConnectAsync(Principal.Node, limit.Token);
         await SecureAsync(client, limit.Token);

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
@@ -15,8 +16,9 @@ internal sealed class UsageWarning(string resource, Action<LoggedEvent> log)
         log(isHigh
             ? new LoggedEvent(
                 LogEvents.NodeNearlyFull,
-                $"The key spaces use {used >> 20} of the {limit >> 20} MiB of {resource} that this node has for them. "
-                + "At that limit, the writes of growing spaces are refused. Delete data, or move a space.")
+                $"The key spaces use {ByteSize.Down(used)} of the {ByteSize.Down(limit)} of {resource} that this "
+                + "node has for them. At that limit, the writes of growing spaces are refused. Delete data, or move a "
+                + "space.")
             : new LoggedEvent(LogEvents.NodeHasCapacity, $"This node has enough {resource} for its key spaces again"));
     }
 }

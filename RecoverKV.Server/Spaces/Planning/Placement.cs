@@ -67,14 +67,13 @@ internal sealed class Placement
         : Short.Count > 0 ? $"the memory or disk of {string.Join(", ", Short)} is really in use"
         : "see `recoverkv pool list`";
 
-    public static string Show(long bytes) => $"{Math.Max(bytes, 0) >> 20} MiB";
-
     public static string QuotaHint(long? quota) => quota is null ? ""
-        : quota >= SpaceRecord.MinQuota ? $"; a quota of {quota >> 20}MiB would fit"
+        : quota >= SpaceRecord.MinQuota ? $"; a quota of {ByteSize.Down(quota.Value)} would fit"
         : "; no quota would fit unless the nodes are overbooked further";
 
     public string Needs(SpaceRecord space) =>
-        $"{Show(_survey.CostOf(space).Memory)} of unreserved memory and {Show(_survey.CostOf(space).Disk)} of disk";
+        $"{ByteSize.Down(_survey.CostOf(space).Memory)} of unreserved memory and "
+        + $"{ByteSize.Down(_survey.CostOf(space).Disk)} of disk";
 
     public long FreeOn(string node) => _nodes[node].Capacity - _nodes[node].Reserved;
 

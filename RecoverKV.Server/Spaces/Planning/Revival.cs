@@ -180,7 +180,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
 
         SpaceException Refusal(string node, long missing, string how) => new(
             SpaceError.NoCapacity,
-            $"{node} lacks {(missing >> 20) + 1} MiB of disk space to bring {Source.Space.Name} back {how}; free that "
+            $"{node} lacks {ByteSize.Up(missing)} of disk space to bring {Source.Space.Name} back {how}; free that "
             + "much, move a space off it, or give up another store with `recoverkv space delete --erase`");
     }
 
@@ -215,7 +215,7 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
                 && needed > survey.Nodes[node].Report!.Free.Memory)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{node} lacks the {(needed >> 20) + 1} MiB of memory for this data; move another space off it");
+                    $"{node} lacks the {ByteSize.Up(needed)} of memory for this data; move another space off it");
         }
     }
 }

@@ -130,7 +130,7 @@ public sealed class BumpRevisionSpec : IDisposable
     }
 
     private static string NeedsNote(string command) =>
-        command == "restore" ? "recoverkv: note: the data takes 1 MiB .*\n" : "";
+        command == "restore" ? "recoverkv: note: the data takes 1MiB .*\n" : "";
 
     private static ScanReply ReadAt(KeyValueState state, long revision) => state.Answer(
         new ScanRequest(

@@ -45,7 +45,7 @@ public sealed class DegradedRepairSpec
         var tenants = new Tenants(pool);
         await tenants.RunAsync($"backup {file} --space a");
 
-        Assert.Contains("needs 31 MiB of memory", await tenants.RunAsync($"space restore b {file} --quota 64MiB", 3));
+        Assert.Contains("needs 31MiB of memory", await tenants.RunAsync($"space restore b {file} --quota 64MiB", 3));
         await tenants.RunAsync($"space restore a {file} --replace");
         await tenants.RunAsync("space undo a");
     }

@@ -37,7 +37,7 @@ public sealed class SpacesSpec
             ("put k v --space a", 0, "uid"), ("get k", 1, ""), ("get k --space default", 1, ""),
             ("get k --space a", 0, "v"), ("get k --space b", 3, "no key space"), ("get k --space A", 2, "lower-case"),
             ("space create a --quota 16MiB", 3, "already exists"), ("space create ../b", 2, "not a valid name"),
-            ("space create default", 2, "default space"), ("space create b", 3, "1028 MiB of unreserved memory"),
+            ("space create default", 2, "default space"), ("space create b", 3, "1028MiB of unreserved memory"),
             ("space create b --quota 1MiB", 2, "from 16MiB"), ("space create b --quota 16MiB --replicas 2", 3, "has 1"),
             ($"space set a --etcd-port {pool.Nodes[0].Settings.Etcd.Port}", 3, "own ports"),
             ("space set a --quota 1GiB", 3, "at most"),

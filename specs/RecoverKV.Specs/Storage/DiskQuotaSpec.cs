@@ -33,7 +33,7 @@ public sealed class DiskQuotaSpec : IDisposable
         File("retired-1/journal.db", 22 * MiB);
         Assert.Null(room.Look(0));
         // A checkpoint may take the size of its file twice: in its log, and there.
-        Assert.Equal("2 MiB of recoverkv.quota.disk are left, and checkpoints may need 3 MiB", room.Look(MiB));
+        Assert.Equal("2MiB of recoverkv.quota.disk are left, and checkpoints may need 3MiB", room.Look(MiB));
         // What the file has already it does not take once more; but all of it may change.
         System.IO.File.Delete(Path.Combine(_folder.Path, "retired-1", "journal.db"));
         File("store.db", 11 * MiB);
@@ -79,9 +79,9 @@ public sealed class DiskQuotaSpec : IDisposable
     {
         var room = new DiskQuota(_folder.Path, 64 * MiB, 1);
         File("journal.db", 64 * MiB - 900_000);
-        Assert.StartsWith("0 MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
+        Assert.StartsWith("0MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
         File("journal.db", 64 * MiB - 1_500_000);
-        Assert.StartsWith("1 MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
+        Assert.StartsWith("1MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
         File("journal.db", 62 * MiB);
         Assert.Null(room.Look(0));
     }
@@ -136,7 +136,7 @@ public sealed class DiskQuotaSpec : IDisposable
     {
         var room = new DiskQuota(_folder.Path, null, 1) { Shared = new SharedVolume(_ => File("store.db-wal", MiB)) };
 
-        Assert.EndsWith("may need 80 MiB", room.Look(40 * MiB, 64 * MiB), StringComparison.Ordinal);
+        Assert.EndsWith("may need 80MiB", room.Look(40 * MiB, 64 * MiB), StringComparison.Ordinal);
     }
 
     private sealed class SharedVolume(Action<long> claimed) : ISharedVolume

@@ -92,7 +92,7 @@ public sealed class SnapshotFilesSpec : IDisposable
         var run = await CommandRun.OfAsync(["restore", pipe, _folder.File("data"), "--json"]);
 
         Assert.Equal((0, 0), (run.Code, (await writing).Code));
-        Assert.Matches("takes 1 MiB of quota.memory. Each node needs more than 256 MiB of memory", run.Error);
+        Assert.Matches("takes 1MiB of quota.memory. Each node needs more than 256MiB of memory", run.Error);
         Assert.Matches("\"needs\":{\"quotaBytes\":\\d\\d,", run.Output);
     }
 
