@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Reverts;
 using RecoverKV.Host.Commands.Changes;
@@ -49,7 +48,7 @@ internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, R
     {
         var free = await WriteCheck.RequireAsync(client, plan.Range, cancellation);
         using var spool = new RevertSpool(null);
-        await foreach (var (each, step) in guard.CompareAsync(cancellation)) Add(spool, each, step);
+        await foreach (var each in guard.CompareAsync(cancellation)) Add(spool, each);
         var run = new RevertRun(client, plan.View, spool, null, plan.Revision, plan.Revision);
         guard.Protect(run);
         var edit = new KeyEdit(plan.Prefix, IsPrefix: true) { Size = _size };
@@ -83,13 +82,13 @@ internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, R
         return code;
     }
 
-    private void Add(RevertSpool spool, RevertCase each, RevertStep step)
+    private void Add(RevertSpool spool, SourceKey each)
     {
-        spool.Add(step);
-        if (!step.IsWrite) return;
-        _size = _size.Add(step.Key, each.Now?.Value.Length, each.Old?.Value.Length);
+        spool.Add(each.Step);
+        if (each.Action == SourceAction.SkipLeased) return;
+        _size = _size.Add(each.Key, each.Stored?.Value.Length, each.Wanted?.Value.Length);
         if (_preview.Count < PreviewedWrites && ChangeSummary.IsDryRun(parsed))
-            _preview.Add(($"{DiffCommand.VerbOf(each, step)}s", DiffCommand.Show(step.Key)));
+            _preview.Add(($"{each.Verb}s", DiffCommand.Show(each.Key)));
     }
 
     private ChangeSummary Summary(RevertRun run)
@@ -132,24 +131,26 @@ internal sealed class ApplyCommand(CommandContext context, ParseResult parsed, R
             return Failures.CodeOf(e);
         }
 
-        var (result, counts) = (run.Progress, run.Progress.Counts);
+        var result = run.Progress;
+        var (written, deleted, raced, leased) = result.Counts;
         foreach (var key in result.Raced)
             Terminal.Error.WriteLine($"{Failures.Prefix}skipped {DiffCommand.Show(key)}: another client wrote it");
-        var line = $"wrote {counts.Restored}, deleted {counts.Deleted}, skipped {counts.Changed + counts.Leased}";
-        JsonOutput.Print(Terminal, parsed, line, json => Write(json, result));
-        return counts.Changed + counts.Leased > 0 ? ExitCode.Negative : ExitCode.Done;
+        JsonOutput.Print(Terminal, parsed, $"wrote {written}, deleted {deleted}, skipped {raced + leased}", json =>
+        {
+            json.WriteNumber("written", written);
+            json.WriteNumber("deleted", deleted);
+            json.WriteNumber("raced", raced);
+            json.WriteNumber("leased", leased);
+            json.WriteBoolean("atomic", result.FirstRevision == result.LastRevision);
+            json.WriteNumber("firstRevision", result.FirstRevision);
+            json.WriteNumber("lastRevision", result.LastRevision);
+        });
+        return raced + leased > 0 ? ExitCode.Negative : ExitCode.Done;
 
-        long Done() => run.Progress.Counts.Restored + run.Progress.Counts.Deleted;
-    }
-
-    private static void Write(Utf8JsonWriter json, RevertResult result)
-    {
-        json.WriteNumber("written", result.Counts.Restored);
-        json.WriteNumber("deleted", result.Counts.Deleted);
-        json.WriteNumber("raced", result.Counts.Changed);
-        json.WriteNumber("leased", result.Counts.Leased);
-        json.WriteBoolean("atomic", result.FirstRevision == result.LastRevision);
-        json.WriteNumber("firstRevision", result.FirstRevision);
-        json.WriteNumber("lastRevision", result.LastRevision);
+        long Done()
+        {
+            var (puts, deletes, _, _) = run.Progress.Counts;
+            return puts + deletes;
+        }
     }
 }

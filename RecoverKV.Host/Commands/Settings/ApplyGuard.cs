@@ -20,33 +20,29 @@ internal sealed class ApplyGuard(RecoverKvClient client, SourcePlan plan, long r
 
     public sealed class ConflictException(string message) : Exception(message);
 
-    /// <summary>The steps of the plan.</summary>
-    public async IAsyncEnumerable<(RevertCase Case, RevertStep Step)> CompareAsync(
-        [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>The keys of the plan that differ from the source.</summary>
+    public async IAsyncEnumerable<SourceKey> CompareAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var rows = plan.CompareAsync(cancellation).PairAsync(
-            row => row.Case.Key, ChangesAsync(cancellation), change => change.Key,
-            key => (new RevertCase(key, null, null, false), null));
-        await foreach (var ((each, step), change) in rows)
+            each => each.Key, ChangesAsync(cancellation), change => change.Key, key => new SourceKey(key));
+        await foreach (var (each, change) in rows)
         {
             if (IsOfSetting(change))
             {
-                if (!RevertCase.AreAlike(each.Old, each.Now) || each.Old is null && !plan.Removes(each.Key))
-                    throw Changed(each.Key);
+                if (!each.IsAsWanted || each.Wanted is null && !plan.Removes(each.Key)) throw Changed(each.Key);
                 if (_done++ == 0) _firstDone = each.Key.Detach();
-                _doneBytes += new RevertStep(each.Key, default, each.Old?.Value ?? default).Bytes;
+                _doneBytes += each.Step.Bytes;
             }
 
-            if (step is { } needed) yield return (each, needed);
+            if (each.Action != SourceAction.Keep) yield return each;
         }
     }
 
     /// <summary>Makes a run that is one transaction write all of its keys, or none.</summary>
     public void Protect(RevertRun run)
     {
-        var writes = run.Spool.Counts.Restored + run.Spool.Counts.Deleted;
         // Only a change of several transactions can have been interrupted.
-        if (_done > 0 && (writes == 0 || run.Fits(writes + _done, run.Spool.WrittenBytes + _doneBytes)))
+        if (_done > 0 && (plan.Writes == 0 || run.Fits(plan.Writes + _done, run.Spool.WrittenBytes + _doneBytes)))
             throw Changed(_firstDone);
         if (!run.IsAtomic) return;
         var write = run.Write;

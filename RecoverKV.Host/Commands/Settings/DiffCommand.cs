@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Reverts;
 using RecoverKV.Host.Commands.KeyHistory;
 using RecoverKV.Host.Sources;
 using RecoverKV.Server;
@@ -23,10 +22,10 @@ internal static class DiffCommand
             return async (client, cancellation) =>
             {
                 using var plan = await read(client, cancellation);
-                await foreach (var (each, step) in plan.CompareAsync(cancellation))
-                    if (step is { } needed) Print(context.Terminal, parsed, each, VerbOf(each, needed), hasValues);
+                await foreach (var each in plan.CompareAsync(cancellation))
+                    if (each.Action != SourceAction.Keep) Print(context.Terminal, parsed, each, hasValues);
                 JsonOutput.Print(context.Terminal, parsed, null, json => Write(json, plan));
-                var differences = plan.Created + plan.Changed + plan.Deleted + plan.Leased;
+                var differences = plan.Writes + plan.Leased;
                 context.Terminal.Error.WriteLine($"{Failures.Prefix}at revision {plan.Revision}, " + (differences == 0
                     ? "nothing differs"
                     : $"`apply` would create {plan.Created}, change {plan.Changed} and delete {plan.Deleted}"));
@@ -39,13 +38,6 @@ internal static class DiffCommand
         source = new SourceArguments(context, command);
         return command.With(showValues, JsonOutput.NewOption());
     }
-
-    public static string VerbOf(RevertCase each, RevertStep step) => step.Action switch
-    {
-        RevertAction.Restore => each.Now is null ? "create" : "change",
-        RevertAction.Delete => "delete",
-        _ => "leased",
-    };
 
     public static void Write(Utf8JsonWriter json, SourcePlan plan)
     {
@@ -68,19 +60,19 @@ internal static class DiffCommand
     public static string Show(Key key) =>
         HistoryText.Show(key, ByteForm.Text).Replace("\uFFFD/", @"\xff/", StringComparison.Ordinal);
 
-    private static void Print(Terminal terminal, ParseResult parsed, RevertCase each, string verb, bool hasValues)
+    private static void Print(Terminal terminal, ParseResult parsed, SourceKey each, bool hasValues)
     {
-        var note = verb == "leased" ? ", which `apply` leaves alone" : "";
-        JsonOutput.Print(terminal, parsed, $"{verb} {Show(each.Key)}{note}", json =>
+        var note = each.Action == SourceAction.SkipLeased ? ", which `apply` leaves alone" : "";
+        JsonOutput.Print(terminal, parsed, $"{each.Verb} {Show(each.Key)}{note}", json =>
         {
-            json.WriteString("change", verb);
+            json.WriteString("change", each.Verb);
             json.WriteBytes("key", each.Key.Bytes, ByteForm.Text);
             if (!hasValues) return;
-            if (each.Now is { } now) json.WriteBytes("previous", now.Value, ByteForm.Text);
-            if (each.Old is { } wanted) json.WriteBytes("value", wanted.Value, ByteForm.Text);
+            if (each.Stored is { } stored) json.WriteBytes("previous", stored.Value, ByteForm.Text);
+            if (each.Wanted is { } wanted) json.WriteBytes("value", wanted.Value, ByteForm.Text);
         });
         if (!hasValues || JsonOutput.IsRequested(parsed)) return;
-        ReadOnlySpan<byte> before = TextOf(each.Now), after = TextOf(each.Old);
+        ReadOnlySpan<byte> before = TextOf(each.Stored), after = TextOf(each.Wanted);
         HistoryText.Print(terminal, TextDiff.Of(before, after)
             ?? [new(DiffKind.Skipped, $"binary, from {before.Length} to {after.Length} bytes")]);
     }

@@ -6,8 +6,7 @@ using RecoverKV.Host.Sources;
 
 namespace RecoverKV.Host.Commands.Settings;
 
-/// <summary>Compares a source with its prefix at one revision. The differences are the steps of a revert whose old
-/// values are the source's.</summary>
+/// <summary>Compares a source with its prefix at one revision.</summary>
 internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, SourceLayers source, bool prunes)
     : IDisposable
 {
@@ -32,6 +31,8 @@ internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, Sourc
     /// <summary>The keys that the source changes or replaces, and that stay because of their leases.</summary>
     public long Leased { get; private set; }
 
+    public long Writes => Created + Changed + Deleted;
+
     public bool Prunes => prunes;
 
     /// <summary>Whether a key that the source lacks is to be deleted.</summary>
@@ -39,42 +40,35 @@ internal sealed class SourcePlan(RecoverKvClient client, ClusterView view, Sourc
 
     public void Dispose() => source.Dispose();
 
-    /// <summary>Every key of the source or the prefix, in ascending order, with its step if it differs. Enumerate it
-    /// once.</summary>
-    public async IAsyncEnumerable<(RevertCase Case, RevertStep? Step)> CompareAsync(
-        [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Every key of the source or the prefix, in ascending order. Enumerate it once.</summary>
+    public async IAsyncEnumerable<SourceKey> CompareAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         Revision = await client.History.PresentAsync(Range, cancellation);
-        var pairs = source.Records().Select(wanted => new RevertCase(wanted.Key, wanted, null, false))
-            .ToAsyncEnumerable()
-            .PairAsync(
-                each => each.Key, client.RecordsAsync(Range, Revision, cancellation), now => now.Key,
-                key => new RevertCase(key, null, null, false));
-        await foreach (var (wanted, now) in pairs)
-        {
-            var each = wanted with { Now = now };
-            yield return (each, StepOf(each));
-        }
+        var pairs = source.Records().Select(wanted => new SourceKey(wanted.Key, wanted)).ToAsyncEnumerable().PairAsync(
+            each => each.Key, client.RecordsAsync(Range, Revision, cancellation), stored => stored.Key,
+            key => new SourceKey(key));
+        await foreach (var (each, stored) in pairs) yield return Decide(each with { Stored = stored });
     }
 
-    private RevertStep? StepOf(RevertCase each)
+    private SourceKey Decide(SourceKey each)
     {
-        // Locks and registrations often share a prefix with the settings.
-        if (each.Now is { Lease: not 0 } leased
-            && (each.Old?.Value.Span.SequenceEqual(leased.Value.Span) ?? !source.Replaces(each.Key)))
-            return null;
-        if (each.Plan() is not { } step) return null;
-        if (step.Action == RevertAction.Delete && !Removes(each.Key))
+        var (key, wanted, stored, action) = each;
+        if (each.IsAsWanted || ReservedPrefix.Begins(key)) return each;
+        if (stored is { Lease: not 0 })
         {
-            source.RequireClear(each.Key);
+            // Locks and registrations often share a prefix with the settings.
+            if (wanted?.Value.Span.SequenceEqual(stored.Value.Span) ?? !source.Replaces(key)) return each;
+            (action, Leased) = (SourceAction.SkipLeased, Leased + 1);
+        }
+        else if (stored is null) (action, Created) = (SourceAction.Create, Created + 1);
+        else if (wanted is not null) (action, Changed) = (SourceAction.Change, Changed + 1);
+        else if (Removes(key)) (action, Deleted) = (SourceAction.Delete, Deleted + 1);
+        else
+        {
+            source.RequireClear(key);
             Extra++;
-            return null;
         }
 
-        if (step.Action == RevertAction.SkipLeased) Leased++;
-        else if (step.Action == RevertAction.Delete) Deleted++;
-        else if (each.Now is null) Created++;
-        else Changed++;
-        return step;
+        return each with { Action = action };
     }
 }
