@@ -55,6 +55,7 @@ internal static class HoconFile
         // Two decodings with different replacement characters differ exactly where the bytes are invalid. Searching
         // for U+FFFD would also find those that the file really contains.
         var (text, other) = (TextFile.Decode(bytes), TextFile.Decode(bytes, "?"));
+        if (TextFile.LacksMark(text)) throw new InvalidSettingsException($"The file {TextFile.NoMark}.");
         if (text == other) return text;
 
         var start = 0;

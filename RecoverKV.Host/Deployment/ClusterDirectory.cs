@@ -97,7 +97,7 @@ internal sealed class ClusterDirectory(string path, int days)
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Path.Combine(path, name, Script), OwnerOnly);
         if (nodeFile is not null) Write(Path.Combine(path, name, NodeFile.Name), nodeFile);
         foreach (var secret in new[] { InitArchive.Keys, InitArchive.Credentials }.Where(s => File.Exists(PathOf(s))))
-            Write(Path.Combine(path, name, secret), TextFile.Read(PathOf(secret)));
+            Write(Path.Combine(path, name, secret), File.ReadAllText(PathOf(secret)));
     }
 
     /// <summary>Stores the files that every bundle gets a copy of. An existing key file is kept.</summary>

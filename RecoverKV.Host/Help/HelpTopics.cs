@@ -330,9 +330,9 @@ internal static class HelpTopics
             If a key occurs more than once, the last record wins. Invalid lines are reported and skipped, and the exit
             code is then 2. Standard error shows the `revert` that takes the load back.
 
-            The format, gzip, UTF-16, line endings, the delimiter and a header or title are detected from the first MiB
-            and reported on standard error. An ambiguous or foreign input stores nothing, and the message names the
-            option that decides it.
+            The format, gzip, a byte order mark, line endings, the delimiter and a header or title are detected from the
+            first MiB and reported on standard error. An ambiguous or foreign input stores nothing, and the message
+            names the option that decides it.
 
             A header names a key column (key, name, id, ...) and a value column (value, val, ...); other columns are
             ignored. Text that is not Unicode is stored unchanged, but needs --encoding if its lines end with CRLF or

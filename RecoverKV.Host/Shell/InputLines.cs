@@ -25,9 +25,8 @@ internal sealed class InputLines(Stream input) : IDisposable
         var bytes = Encoding.Latin1.GetBytes(line).AsSpan();
         if (++Number == 1 && bytes.StartsWith(RecordReader.ByteOrderMark))
             bytes = bytes[RecordReader.ByteOrderMark.Length..];
-        _isRefused = !_hasText && (bytes is [0, ..] || TextFile.WideEncoding(bytes) is not null);
-        if (_isRefused)
-            throw new UsageException("the input is UTF-16 or UTF-32 without a byte order mark; save it as UTF-8");
+        _isRefused = !_hasText && (TextFile.LacksMark(line) || TextFile.WideEncoding(bytes) is not null);
+        if (_isRefused) throw new UsageException($"the input {TextFile.NoMark}");
         _hasText |= !bytes.IsEmpty;
         return Utf8.IsValid(bytes)
             ? Encoding.UTF8.GetString(bytes)

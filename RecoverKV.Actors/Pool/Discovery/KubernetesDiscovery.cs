@@ -61,5 +61,5 @@ internal sealed class KubernetesDiscovery(ExtendedActorSystem system) : ServiceD
             : throw new IOException(
                 "KUBERNETES_SERVICE_HOST is not set; outside a pod, set recoverkv.discovery.kubernetes.url");
 
-    private string Read(string file) => TextFile.Read(Path.Combine(_settings.KubernetesCredentials, file)).Trim();
+    private string Read(string file) => File.ReadAllText(Path.Combine(_settings.KubernetesCredentials, file)).Trim();
 }

@@ -107,6 +107,7 @@ internal static class PasswordInput
         var bytes = TextFile.ReadLineBytes(stream, MaxLineBytes);
         if (bytes.Length > MaxLineBytes) throw new UsageException($"the password in {source} is too long");
         var line = TextFile.Decode(bytes);
+        if (TextFile.LacksMark(line)) throw new UsageException($"the password in {source} {TextFile.NoMark}");
         if (line != TextFile.Decode(bytes, "?"))
         {
             throw new UsageException(

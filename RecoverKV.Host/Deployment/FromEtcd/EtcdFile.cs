@@ -29,6 +29,7 @@ internal static partial class EtcdFile
         var bytes = TextFile.ReadBytes(file, MaxBytes);
         if (bytes.Length > MaxBytes) throw new FormatException($"it has more than {MaxBytes} bytes");
         var (text, flags) = (TextFile.Decode(bytes), new EtcdFlags());
+        if (TextFile.LacksMark(text)) throw new FormatException($"it {TextFile.NoMark}");
         // A manifest can have such lines too, in a script.
         if (Assignment.IsMatch(text) && !Manifest.IsMatch(text)) new ServiceFile(text).AddTo(flags);
         else ReadYaml(text, flags);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using RecoverKV.Actors.Storage;
 
@@ -44,6 +45,18 @@ internal static class FileSignatures
     ];
 
     public static bool IsGzip(ReadOnlySpan<byte> start) => start is [0x1F, 0x8B, 0x08, ..];
+
+    /// <summary>Mostly ASCII in two bytes each, and no tab or LF of one byte. A NUL proves nothing, because keys and
+    /// values may have any bytes.</summary>
+    public static bool LooksLikeUtf16(ReadOnlySpan<byte> start)
+    {
+        var units = MemoryMarshal.Cast<byte, ushort>(start[..Math.Min(start.Length, 2048)]).ToArray();
+        return units.Length >= 3 && (IsText(units) || IsText([.. units.Select(BinaryPrimitives.ReverseEndianness)]));
+
+        static bool IsText(ushort[] units) =>
+            units.Count(unit => unit is >= 0x20 and < 0x7F or '\t' or '\r' or '\n') * 2 > units.Length
+            && !units.Any(unit => unit == 0 || unit > 0xFF && (unit >> 8 is '\t' or '\n' || (byte)unit == '\n'));
+    }
 
     /// <summary>What the input is and what to do with it, or null if it is not known to be foreign.</summary>
     public static string? DescribeForeign(ReadOnlySpan<byte> start)

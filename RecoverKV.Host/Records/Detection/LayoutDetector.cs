@@ -14,6 +14,10 @@ internal static class LayoutDetector
     /// <exception cref="UsageException">The input is foreign, ambiguous or damaged.</exception>
     public static InputLayout Detect(Sample sample, InputOptions options, Findings findings)
     {
+        if (options.Encoding is null && FileSignatures.LooksLikeUtf16(sample.Span))
+            throw new UsageException(
+                "the input looks like UTF-16 without a byte order mark; add --encoding utf-16le or utf-16be (if it "
+                + "does hold binary records, use --literal)");
         if (sample.Span.StartsWith(RecordReader.ByteOrderMark))
         {
             findings.Detected.Add("a byte order mark");

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Server.Archive.Format;
@@ -43,7 +42,7 @@ internal sealed class KeyRing
     public static KeyRing Write(string path, bool rotates)
     {
         if (rotates) Load(path);
-        var text = Generate() + (rotates ? TextFile.Read(path) : "");
+        var text = Generate() + (rotates ? File.ReadAllText(path) : "");
         var draft = $"{path}.{Guid.NewGuid():N}";
         using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
         if (rotates) Overwrite(path, draft);

@@ -18,6 +18,7 @@ internal static class SecretFile
         try
         {
             var text = Sources.GetOrAdd(path, name => new Source(name)).Read();
+            if (TextFile.LacksMark(text)) throw new ArchiveException($"the {what} {path} {TextFile.NoMark}");
             if (text.Length > MaxChars) throw new ArchiveException($"the {what} {path} is larger than 64 KiB");
             return
             [

@@ -22,6 +22,8 @@ public sealed class FileEncodingSpec : IDisposable
         var encoding = Encoding.GetEncoding(name);
         var text = WithFourthLine("data = \"/tmp/caf\u00E9-\U0001F600\" # \u20AC");
         AssertPath("/tmp/caf\u00E9-\U0001F600", Load([.. encoding.Preamble, .. encoding.GetBytes(text)]).Data);
+        if (name != "utf-8")
+            Assert.Contains("without a byte order mark", Refusal(encoding.GetBytes(text)), StringComparison.Ordinal);
     }
 
     // Latin-1 turns each character below U+0100 into the byte of that value: 0x80 is the euro sign of Windows-1252.

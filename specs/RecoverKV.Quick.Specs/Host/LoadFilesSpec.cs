@@ -128,8 +128,9 @@ public sealed class LoadFilesSpec
     public async Task Wide_encodings_are_converted_also_inside_gzip(string name, bool mark)
     {
         var bytes = Encoding.GetEncoding(name).GetBytes((mark ? "\uFEFF" : "") + "key;value\r\nclé;値\r\n");
-        Assert.Equal("clé=値", (await LoadAsync(new InputOptions("x.csv"), bytes)).Stored);
-        Assert.Equal("clé=値", (await LoadAsync(new InputOptions("x.csv.gz"), Gzip(bytes))).Stored);
+        var given = mark ? null : Encoding.GetEncoding(name);
+        Assert.Equal("clé=値", (await LoadAsync(new InputOptions("x.csv") { Encoding = given }, bytes)).Stored);
+        Assert.Equal("clé=値", (await LoadAsync(new InputOptions("x.csv.gz") { Encoding = given }, Gzip(bytes))).Stored);
     }
 
     [Theory]
@@ -201,6 +202,8 @@ public sealed class LoadFilesSpec
     [InlineData("-", "a: 1,2\nb c=3,4\n", "may be CSV, or settings")]
     [InlineData("-", "a:\n b: 1\n c: 2\nd:\n e: 3\n f: 4\ng:\t5\nh:\n i: 6\n j: 7\n", "not recognized")]
     [InlineData("-", "\u00FF\u00FEa\0\t\01", "--encoding")]
+    [InlineData("-", "a\0\t\01\0\n\0", "UTF-16 without a byte order mark")]
+    [InlineData("x.csv", "\0a\0,\01\0\n", "UTF-16 without a byte order mark")]
     public async Task An_ambiguous_or_foreign_file_stores_nothing(string name, string latin1, string named)
     {
         var load = await LoadAsync(new InputOptions(name), Encoding.Latin1.GetBytes(latin1));

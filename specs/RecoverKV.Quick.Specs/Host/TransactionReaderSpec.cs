@@ -64,13 +64,16 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("txn", "\uFEFF")]
-    [InlineData("txn", "")]
-    [InlineData("shell", "\uFEFF")]
-    public async Task UTF_16_is_read(string command, string mark)
+    [InlineData("txn")]
+    [InlineData("shell")]
+    public async Task UTF_16_is_read_only_with_a_byte_order_mark(string command)
     {
-        using var terminal = new TestTerminal(Encoding.Unicode.GetBytes(mark + "\nput a 1\n\n\n"));
-        Assert.Equal(0, await TestedCli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
+        string[] line = [command, "--contact", _cluster.ContactPoints[0]];
+        using var unmarked = new TestTerminal(Encoding.Unicode.GetBytes("\nput a 1\n\n\n"));
+        Assert.Equal(2, await TestedCli.RunAsync(line, unmarked.Terminal));
+        Assert.Contains("without a byte order mark", unmarked.Error, StringComparison.Ordinal);
+        using var terminal = new TestTerminal(Encoding.Unicode.GetBytes("\uFEFF\nput a 1\n\n\n"));
+        Assert.Equal(0, await TestedCli.RunAsync(line, terminal.Terminal));
         Assert.Equal("1\n", (await CommandRun.OfAsync(_cluster, "get a")).Output);
     }
 

@@ -19,14 +19,13 @@ public sealed class SavedPasswordsSpec
 
     // U+010A has the byte of a line feed.
     [Theory]
-    [InlineData("utf-16", "\uFEFF", "se\u010Aret")]
-    [InlineData("utf-16be", "\uFEFF", "se\u010Aret")]
-    [InlineData("utf-32", "\uFEFF", "se\u010Aret")]
-    [InlineData("utf-16", "", "secret")]
-    [InlineData("utf-16be", "", "secret")]
-    public void A_wide_encoding_is_read_up_to_the_end_of_the_line(string encoding, string mark, string password)
+    [InlineData("utf-16")]
+    [InlineData("utf-16be")]
+    [InlineData("utf-32")]
+    public void A_wide_encoding_is_read_up_to_the_end_of_the_line(string encoding)
     {
-        using var input = new MemoryStream([.. Encoding.GetEncoding(encoding).GetBytes($"{mark}{password}\r\n"), 7]);
+        const string password = "se\u010Aret";
+        using var input = new MemoryStream([.. Encoding.GetEncoding(encoding).GetBytes($"\uFEFF{password}\r\n"), 7]);
         Assert.Equal((password, 7), (PasswordInput.FromFile("-", input), input.ReadByte()));
     }
 
@@ -36,6 +35,8 @@ public sealed class SavedPasswordsSpec
     [InlineData("se\u00A0cret\n", "utf-8", "the new password contains a no-break space")]
     [InlineData("secret\rnote\r", "utf-8", "the new password contains a carriage return")]
     [InlineData("sec\0ret\n", "utf-8", "has a NUL byte")]
+    [InlineData("secret\n", "utf-16", "without a byte order mark")]
+    [InlineData("secret\n", "utf-16be", "without a byte order mark")]
     [InlineData("s\u00E9cret\n", "latin1", "is not valid UTF-8")]
     public async Task A_new_password_that_nobody_could_type_is_refused(string text, string encoding, string reason)
     {
