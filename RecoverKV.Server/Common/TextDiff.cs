@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
+using DiffPlex;
+using DiffPlex.Chunkers;
 
 namespace RecoverKV.Server;
 
@@ -17,17 +19,15 @@ internal enum DiffKind
 /// <summary>A line of a diff, without its newline. The text is not escaped.</summary>
 internal readonly record struct DiffLine(DiffKind Kind, string Text);
 
-/// <summary>Compares two values line by line, with Myers's algorithm. If that takes too long, all lines between the
-/// first and the last difference are shown as replaced.</summary>
+/// <summary>Compares two values line by line, with DiffPlex. If too many lines lie between the first and the last
+/// difference, they are all shown as replaced.</summary>
 internal static class TextDiff
 {
     /// <summary>A longer diff is cut, and ends with a line that says so.</summary>
     public const int MaxLines = 10_000;
 
-    // These bound the search to 2 MB and a fraction of a second.
-    private const int MaxEdits = 1000;
-    private const long MaxComparedBytes = 256 << 20;
-    private const int BytesPerComparison = 32;
+    // In both values together. DiffPlex takes quadratic time, and cannot be cancelled; this keeps it below a second.
+    private const int MaxCompared = 20_000;
 
     /// <summary>Whether a value is UTF-8 without NUL bytes.</summary>
     public static bool IsText(ReadOnlySpan<byte> value) => !value.Contains((byte)0) && Utf8.IsValid(value);
@@ -40,7 +40,7 @@ internal static class TextDiff
         // A final newline in only one of the values shows as an empty last line.
         var endAlike = before is [] or [.., (byte)'\n'] && after is [] or [.., (byte)'\n'];
         Lines a = new(before, endAlike), b = new(after, endAlike);
-        var runs = Search(a, b) ?? Replace(a, b);
+        var runs = Runs(a, b);
         var diff = new List<DiffLine>();
         for (int i = 0, x = 0, y = 0; i < runs.Count; i++)
         {
@@ -65,63 +65,28 @@ internal static class TextDiff
         return diff;
     }
 
-    // reach[d][r] is the most lines of a that can be passed with d edits, of which r are removals.
-    private static List<(DiffKind, int)>? Search(Lines a, Lines b)
-    {
-        var reach = new List<int[]>();
-        var budget = MaxComparedBytes;
-        for (var d = 0; d <= MaxEdits; d++)
-        {
-            reach.Add(new int[d + 1]);
-            for (var r = 0; r <= d; r++)
-            {
-                var x = d == 0 ? 0 : Edit(reach[d - 1], r).X;
-                var y = x + d - 2 * r;
-                for (; x < a.Count && y < b.Count; x++, y++)
-                {
-                    if ((budget -= BytesPerComparison + Math.Min(a[x].Length, b[y].Length)) < 0) return null;
-                    if (!a[x].SequenceEqual(b[y])) break;
-                }
-
-                reach[d][r] = x;
-                if (x == a.Count && y == b.Count) return Trace(reach, r);
-            }
-        }
-
-        return null;
-    }
-
-    // The better of the two edits that lead to r removals.
-    private static (DiffKind Kind, int X) Edit(int[] reach, int r) =>
-        r == 0 || r < reach.Length && reach[r - 1] < reach[r]
-            ? (DiffKind.Added, reach[r])
-            : (DiffKind.Removed, reach[r - 1] + 1);
-
-    private static List<(DiffKind, int)> Trace(List<int[]> reach, int r)
-    {
-        var runs = new List<(DiffKind, int)>();
-        for (var d = reach.Count - 1; d > 0; d--)
-        {
-            var (kind, x) = Edit(reach[d - 1], r);
-            runs.AddRange((DiffKind.Same, reach[d][r] - x), (kind, 1));
-            if (kind == DiffKind.Removed) r--;
-        }
-
-        runs.Add((DiffKind.Same, reach[0][0]));
-        runs.Reverse();
-        return runs;
-    }
-
-    private static List<(DiffKind, int)> Replace(Lines a, Lines b)
+    private static List<(DiffKind, int)> Runs(Lines a, Lines b)
     {
         var (head, tail, most) = (0, 0, Math.Min(a.Count, b.Count));
         while (head < most && a[head].SequenceEqual(b[head])) head++;
         while (head + tail < most && a[a.Count - 1 - tail].SequenceEqual(b[b.Count - 1 - tail])) tail++;
-        return
-        [
-            (DiffKind.Same, head), (DiffKind.Removed, a.Count - head - tail), (DiffKind.Added, b.Count - head - tail),
-            (DiffKind.Same, tail),
-        ];
+        var (removed, added) = (a.Count - head - tail, b.Count - head - tail);
+        var blocks = removed == 0 || added == 0 || removed + added > MaxCompared
+            ? [new(0, removed, 0, added)]
+            : Differ.Instance.CreateDiffs(
+                a.Text(head, removed), b.Text(head, added), ignoreWhiteSpace: false, ignoreCase: false,
+                new CustomFunctionChunker(text => text.Split('\n')[1..])).DiffBlocks;
+        var (runs, done) = (new List<(DiffKind, int)>(), 0);
+        foreach (var block in blocks)
+        {
+            var start = head + block.DeleteStartA;
+            runs.AddRange(
+                (DiffKind.Same, start - done), (DiffKind.Removed, block.DeleteCountA),
+                (DiffKind.Added, block.InsertCountB));
+            done = start + block.DeleteCountA;
+        }
+
+        return [.. runs, (DiffKind.Same, a.Count - done)];
     }
 
     private readonly ref struct Lines
@@ -139,6 +104,12 @@ internal static class TextDiff
 
         public int Count { get; }
 
-        public ReadOnlySpan<byte> this[int line] => _text[(line == 0 ? 0 : _ends[line - 1] + 1).._ends[line]];
+        public ReadOnlySpan<byte> this[int line] => _text[Start(line).._ends[line]];
+
+        // A newline precedes each line, because DiffPlex would take one empty line for none.
+        public string Text(int first, int count) =>
+            "\n" + Encoding.UTF8.GetString(_text[Start(first).._ends[first + count - 1]]);
+
+        private int Start(int line) => line == 0 ? 0 : _ends[line - 1] + 1;
     }
 }

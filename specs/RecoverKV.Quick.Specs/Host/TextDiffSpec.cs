@@ -11,6 +11,7 @@ public sealed class TextDiffSpec
     [InlineData("a", "b", "-a|+b")]
     [InlineData("", "a\n", "+a")]
     [InlineData("a\n", "a", " a|-")]
+    [InlineData("a\n\nb", "a\nx\nb", " a|-|+x| b")]
     [InlineData("a\r\n", "a\n", "-a\r|+a")]
     [InlineData("1\n2\n3\na\n4\n5\n6\n7\n", "1\n2\n3\n4\n5\n6\n7\né\n",
         "@2 unchanged lines| 3|-a| 4|@2 unchanged lines| 7|+é")]
@@ -39,10 +40,13 @@ public sealed class TextDiffSpec
     }
 
     [Fact]
-    public void Too_many_edits_are_one_replacement_and_a_long_diff_is_cut()
+    public void Too_many_lines_are_one_replacement_and_a_long_diff_is_cut()
     {
         var (a, b) = (new string('a', 300), new string('b', 300));
-        Assert.Equal(2, AssertHasBoth($"x{a}y{a}z", $"x{b}y{b}z").Count(line => line.Kind == DiffKind.Same));
+        Assert.Equal(3, AssertHasBoth($"x{a}y{a}z", $"x{b}y{b}z").Count(line => line.Kind == DiffKind.Same));
+        var many = new string('\n', 10_000);
+        Assert.Equal(DiffKind.Removed, Diff($"a{many}a", $"b{many}b", 3)[1].Kind);
+        Assert.Equal([new(DiffKind.Removed, "a"), new(DiffKind.Added, "b")], Diff($"{many}a", $"{many}b", 0).Skip(1));
 
         var cut = Diff("", new string('\n', 100_000), 3);
         Assert.Equal((TextDiff.MaxLines + 1, DiffKind.Skipped), (cut.Count, cut[^1].Kind));
