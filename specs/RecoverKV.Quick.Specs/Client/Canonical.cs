@@ -21,7 +21,7 @@ internal static class Canonical
     internal static string Text(object? value, Type? declared = null) => value switch
     {
         // On the wire an absent version is an empty one, and an absent string an empty one.
-        null when declared == typeof(Version) => "{Uid=0,Value=}",
+        null when declared == typeof(Version) => "{ModRevision=0,Uid=0,Value=}",
         null when declared == typeof(V1.KeyRange) => "{From=,To=}",
         null when declared == typeof(DateTimeOffset?) => "0",
         null => "",
