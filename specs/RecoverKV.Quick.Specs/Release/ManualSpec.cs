@@ -14,15 +14,6 @@ public sealed partial class ManualSpec
 
     private static readonly string Index = Path.Combine(Repository.Root, "docs", "README.md");
 
-    // Those in the help, the messages and the alerts of 0.2.0.
-    private static readonly string[] ReleasedLinks =
-    [
-        "actors.md", "configuration.md#failure-detection-and-elections", "etcd.md", "limits.md#load-on-one-node",
-        "operations.md#disk-usage", "operations.md#monitor-the-cluster", "operations.md#quotas",
-        "operations.md#requirements", "recovery.md#symptoms-and-actions", "security.md#rotate-certificates",
-        "upgrading.md",
-    ];
-
     [Fact]
     public void Every_relative_link_has_a_target()
     {
@@ -38,7 +29,7 @@ public sealed partial class ManualSpec
         for (var i = 0; i < reached.Count; i++)
             reached.AddRange([.. LinksOf(reached[i]).Select(link => FileOf(reached[i], link))
                 .Intersect(Pages).Except(reached)]);
-        Assert.Empty(Pages.Except(reached).Except(ReleasedLinks.Select(link => FileOf(Index, link))));
+        Assert.Empty(Pages.Except(reached));
     }
 
     [Fact]
@@ -49,10 +40,6 @@ public sealed partial class ManualSpec
             LinksOf(Index).Select(link => Path.GetRelativePath(Repository.Root, FileOf(Index, link))),
             page => Assert.Contains($"../{page.Replace('\\', '/')}", navigation, StringComparison.Ordinal));
     }
-
-    [Fact]
-    public void The_links_of_released_messages_and_alerts_have_a_target() =>
-        Assert.DoesNotContain(ReleasedLinks, link => IsBroken(Index, link));
 
     [Fact]
     public void Every_Ask_goes_to_the_actor_that_always_replies()
