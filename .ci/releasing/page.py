@@ -1,10 +1,10 @@
-"""The page of results, which is the only state of a release."""
+"""The page of results. It and the messages of the commits are the only state of a release."""
 import re
 from pathlib import Path
 from typing import NamedTuple
 
 from . import rules
-from .repository import PAGE, head, version_at
+from .repository import PAGE, explanations, head, version_at
 
 TITLE = "# Results of the release checks for "
 RESULTS = """
@@ -20,14 +20,15 @@ inputs have not changed since. An *outdated* one passed before its inputs change
 |---|---|---|---|
 """
 ATTEMPTS = """
-## Attempts that did not pass
+## Open failures
 
-| Attempt | Commit | Seed | Failing line | Cause |
-|---|---|---|---|---|
+A failure stays here until its check has passed. One of safety also needs a commit that explains it.
+
+| Attempt | Commit | Seed | Failing line |
+|---|---|---|---|
 """
 PASSED, CARRIED, OUTDATED = "passed", "carried over", "**outdated**"
 FAILED, INTERRUPTED, NOT_RUN = "**failed**", "**interrupted**", "**not run**"
-UNKNOWN = "unknown"
 
 
 class Result(NamedTuple):
@@ -41,12 +42,8 @@ class Result(NamedTuple):
 
 class Attempt(NamedTuple):
     commit: str
-    seed: str = ""
-    line: str = "interrupted"
-    cause: str = ""
-
-    def lacks_cause(self) -> bool:
-        return self.line != "interrupted" and self.cause.lower() in (UNKNOWN, "")
+    seed: str
+    line: str
 
 
 def rows_of(text: str) -> list[dict[str, str]]:
@@ -66,7 +63,7 @@ def table(rows: dict[str, Result] | dict[str, Attempt]) -> str:
 
 
 class Page:
-    """The page as it applies to HEAD. Read it again for each change, because a cause may be recorded at any time."""
+    """The page as it applies to HEAD."""
 
     def __init__(self, checks: list[str]):
         self.commit = head()
@@ -81,13 +78,9 @@ class Page:
 
     def read(self, row: dict[str, str]) -> None:
         if "Attempt" in row:
-            self.attempts[row["Attempt"]] = Attempt(row["Commit"], row["Seed"], row["Failing line"], row["Cause"])
+            self.attempts[row["Attempt"]] = Attempt(row["Commit"], row["Seed"], row["Failing line"])
         elif (check := row["Check"]) in self.results:
             self.results[check] = self.judged(check, Result(row["Outcome"], row["Minutes"], row["Commit"]))
-            # The page of 0.6.0 has this column in place of the second table.
-            for outcome, commit in re.findall(r"(\w+) at (\w+)", row.get("Earlier attempts", "")):
-                failure = Attempt(commit, "", "not recorded", UNKNOWN)
-                self.add(check, failure if outcome == "failed" else Attempt(commit))
 
     def judged(self, check: str, result: Result) -> Result:
         if not result.holds() and result.outcome != OUTDATED:
@@ -112,20 +105,27 @@ class Page:
         """The attempts that block the release."""
         if rules.is_among(check, rules.NOT_SAFETY):
             return []
-        return [name for name, attempt in self.attempts_of(check).items() if attempt.lacks_cause()]
+        explained = explanations(self.commit)
+        return [name for name in self.attempts_of(check) if self.reference(name) not in explained]
+
+    def reference(self, name: str) -> str:
+        """How a commit names an attempt. The name alone is used again once the attempt has left the page."""
+        return f"{name} at {self.attempts[name].commit}"
 
     def add(self, check: str, attempt: Attempt) -> str:
         name = f"{check}.{max((int(name.split('.')[1]) for name in self.attempts_of(check)), default=0) + 1}"
         self.attempts[name] = attempt
         return name
 
-    def reopen(self, check: str, result: Result = Result()) -> None:
-        """Replaces a result before another attempt. A failure is among the attempts already."""
-        if self.results[check].outcome == INTERRUPTED:
-            self.add(check, Attempt(self.results[check].commit))
-        self.results[check] = result
+    def drop_settled(self) -> None:
+        """An explained attempt stays until its check passes, because the repeat needs its seed."""
+        for check, result in self.results.items():
+            if result.holds():
+                for name in self.attempts_of(check).keys() - self.unexplained(check):
+                    del self.attempts[name]
 
     def write(self) -> None:
+        self.drop_settled()
         text = TITLE + self.version + RESULTS + table(self.results)
         if self.attempts:
             text += ATTEMPTS + table(self.attempts)

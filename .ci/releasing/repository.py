@@ -6,6 +6,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = "docs/internals/results.md"
+EXPLAINS = re.compile(r"^Explains: *(.*)$", re.MULTILINE)
 
 
 class Refusal(Exception):
@@ -32,6 +33,17 @@ def clean_commit() -> str:
 @functools.cache
 def text_at(commit: str, path: str) -> str:
     return output("git", "show", f"{commit}:{path}")
+
+
+@functools.cache
+def explanations(commit: str) -> set[str]:
+    """What follows `Explains:` in the messages up to a commit. Such a line counts only if the body says more."""
+    found = set()
+    for message in output("git", "log", "-z", "--format=%B", "--grep=^Explains:", commit, "--").split("\0"):
+        body = message.partition("\n")[2]
+        if EXPLAINS.sub("", body).strip():
+            found.update(EXPLAINS.findall(body))
+    return found
 
 
 def version_at(commit: str) -> str:

@@ -68,9 +68,9 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Contains($"one **failed** {first}", Rows());
 
         Write("RecoverKV.Host/Program.cs", "fixed");
-        var fix = await CommitAsync();
+        var fix = await CommitAsync($"Fix\n\nThe cause.\n\nExplains: one.1 at {first}");
 
-        Assert.Equal((1, "build gate one two"), await RunAsync());
+        Assert.Equal((0, "build gate one two"), await RunAsync());
         Assert.Equal([$"gate passed {fix}", $"one passed {fix}", $"two passed {fix}"], Rows());
         Assert.Equal(fix, CommitOfPackages());
         Assert.Equal((0, "two"), await RunAsync("two"));
@@ -114,7 +114,7 @@ public sealed class ReleaseCheckSpec : IDisposable
     }
 
     [ProgramFact("python3", Remedy)]
-    public async Task A_check_keeps_its_earlier_attempts_and_their_logs()
+    public async Task A_check_keeps_its_unexplained_failure_and_the_logs_of_its_attempts()
     {
         var commit = await CreateAsync();
         Write("TestResults/do-one", "echo the cause; exit 1");
@@ -126,12 +126,7 @@ public sealed class ReleaseCheckSpec : IDisposable
 
         Assert.Equal((1, "one two"), await RunAsync("one", "two", "one"));
 
-        Assert.Equal(
-            [
-                $"| `one.1` | {commit} |  | `the cause` | unknown |", $"| `gate.1` | {commit} |  | interrupted |  |",
-                $"| `one.2` | {commit} |  | interrupted |  |",
-            ],
-            Attempts());
+        Assert.Equal([$"| `one.1` | {commit} |  | `the cause` |"], Attempts());
         Assert.Equal("the cause\n", File.ReadAllText(_folder.File("TestResults/release/one.1.log")));
     }
 
@@ -164,7 +159,7 @@ public sealed class ReleaseCheckSpec : IDisposable
     }
 
     [ProgramFact("python3", Remedy)]
-    public async Task A_failure_of_safety_blocks_the_release_until_it_has_a_cause_also_in_a_fresh_clone()
+    public async Task A_failure_of_safety_blocks_the_release_until_a_commit_explains_it_also_in_a_fresh_clone()
     {
         var commit = await CreateAsync("chaos-tls site");
         Write("TestResults/do-chaos-tls", "echo seed 7; echo 'VIOLATION: a | b'; echo kept > $EVIDENCE/n1.log; exit 1");
@@ -176,23 +171,38 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Equal((0, "build site"), await RunAsync("site"));
         Assert.Equal((1, "chaos-tls@7"), await RunAsync("chaos-tls"));
         Assert.Equal((1, ""), await RunAsync());
-        Assert.Contains("--explain chaos-tls.1 CAUSE", _output, StringComparison.Ordinal);
-        Assert.Equal((2, ""), await RunAsync("--explain", "chaos-tls.2", "No such attempt"));
-        Assert.Equal((0, ""), await RunAsync("--explain", "chaos-tls.1", " "));
+        var explains = $"Explains: chaos-tls.1 at {commit}";
+        Assert.Contains($"\n{explains}\n", _output, StringComparison.Ordinal);
+        await CommitAsync($"Other attempts\n\nA cause.\n\nExplains: chaos-tls.2 at {commit}\nExplains: chaos-tls.1");
+        await CommitAsync($"No cause\n\n{explains}");
         Assert.Equal((1, ""), await RunAsync());
+        Assert.Equal([$@"| `chaos-tls.1` | {commit} | 7 | `VIOLATION: a \| b` |"], Attempts());
 
-        Assert.Equal((0, ""), await RunAsync("--explain", "chaos-tls.1", "A full\ndisk | /var/tmp/x"));
+        await CommitAsync($"Explain a failure\n\nThe disk was full.\n\n{explains}");
 
         Assert.Equal((0, ""), await RunAsync());
-        Assert.Equal(
-            [
-                $@"| `chaos-tls.1` | {commit} | 7 | `VIOLATION: a \| b` | A full disk \| x |",
-                $"| `site.1` | {commit} |  | `no output` | unknown |",
-            ],
-            Attempts());
+        Assert.Empty(Attempts());
         var evidence = Assert.Single(Directory.GetDirectories(_outside.File("logs"), "chaos-tls.1-*"));
         Assert.Equal("kept\n", File.ReadAllText(Path.Combine(evidence, "n1.log")));
         Assert.Equal("seed 7\nVIOLATION: a | b\n", File.ReadAllText(Path.Combine(evidence, "chaos-tls.log")));
+    }
+
+    [ProgramFact("python3", Remedy)]
+    public async Task An_explained_failure_is_repeated_with_its_seed_and_excuses_no_later_one()
+    {
+        var first = await CreateAsync("one");
+        Write("TestResults/do-one", "echo seed 7; exit 1");
+        Assert.Equal((1, "build one"), await RunAsync());
+        Write("specs/Spec.cs", "fixed");
+        var fix = await CommitAsync($"Fix\n\nThe cause.\n\nExplains: one.1 at {first}");
+        Assert.Equal((0, "one@7"), await RunAsync());
+        Assert.Empty(Attempts());
+
+        Write("TestResults/do-one", "exit 1");
+        Assert.Equal((1, "one"), await RunAsync("one"));
+
+        Assert.Equal((1, "one"), await RunAsync("one"));
+        Assert.Equal([$"| `one.1` | {fix} |  | `no output` |"], Attempts());
     }
 
     [ProgramFact("python3", Remedy)]
@@ -219,7 +229,7 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Equal(1, (await RunAsync()).Code);
 
         Assert.Equal(
-            failures.Select((failure, i) => $"| `c{i}.1` | {commit} | {failure.Seed} | `{failure.Line}` | unknown |"),
+            failures.Select((failure, i) => $"| `c{i}.1` | {commit} | {failure.Seed} | `{failure.Line}` |"),
             Attempts());
     }
 
@@ -250,20 +260,23 @@ public sealed class ReleaseCheckSpec : IDisposable
     }
 
     [ProgramFact("python3", Remedy)]
-    public async Task Only_unchanged_checks_carry_over_from_a_page_in_the_format_of_0_6_0()
+    public async Task Only_unchanged_checks_carry_over_to_a_new_version()
     {
         const string never = "simulation-1 pool-simulation chaos-tls memory vm-power-cuts upgrade";
         var old = await CreateAsync($"workflows comparison model {never}");
         Write(Page, $"""
             # Results of the release checks for 1.0.0
 
-            | Check | Outcome | Date | Minutes | Commit | Packages | Earlier attempts |
-            |---|---|---|---|---|---|---|
-            | `workflows` | passed | 2027-01-04 | 1 | {old} | {old} | interrupted at {old} |
-            | `comparison` | passed | 2027-01-04 | 1 | {old} | {old} |  |
-            | `model` | passed | 2027-01-04 | 9 | {old} | {old} | failed at {old} |
-
-            """ + string.Concat(never.Split(' ').Select(name => $"| `{name}` | passed | | 5 | {old} | {old} |  |\n")));
+            | Check | Outcome | Minutes | Commit |
+            |---|---|---|---|
+            | `workflows` | passed | 1 | {old} |
+            | `comparison` | passed | 1 | {old} |
+            | `model` | passed | 9 | {old} |
+            {string.Concat(never.Split(' ').Select(name => $"| `{name}` | passed | 5 | {old} |\n"))}
+            | Attempt | Commit | Seed | Failing line |
+            |---|---|---|---|
+            | `model.1` | {old} |  | `no output` |
+            """);
         Write("Directory.Build.props", "<Version>1.1.0</Version>");
         Write("specs/etcd-bench/rows.go", "changed");
         await CommitAsync();
@@ -305,21 +318,18 @@ public sealed class ReleaseCheckSpec : IDisposable
     }
 
     [ProgramFact("python3", Remedy)]
-    public async Task A_second_run_is_refused_but_a_cause_can_be_recorded_meanwhile()
+    public async Task A_second_run_is_refused()
     {
         await CreateAsync("one two");
-        Write("TestResults/do-one", "exit 1");
         Write("TestResults/do-two", """
             .ci/release one 2> TestResults/refusal
             echo $? >> TestResults/ran
-            .ci/release --explain one.1 Known
             """);
 
-        Assert.Equal((1, "build one two 2"), await RunAsync());
+        Assert.Equal((0, "build one two 2"), await RunAsync());
 
         Assert.Contains(
             "another .ci/release", File.ReadAllText(_folder.File("TestResults/refusal")), StringComparison.Ordinal);
-        Assert.EndsWith("| Known |", Assert.Single(Attempts()), StringComparison.Ordinal);
     }
 
     [LinuxFact]
@@ -427,10 +437,10 @@ public sealed class ReleaseCheckSpec : IDisposable
     private Task<string> GitAsync(params string[] arguments) => Commands.RunAsync(
         ["git", "-C", _folder.Path, "-c", "user.name=spec", "-c", "user.email=spec@localhost", .. arguments]);
 
-    private async Task<string> CommitAsync()
+    private async Task<string> CommitAsync(string message = "Change")
     {
         await GitAsync("add", "--all");
-        await GitAsync("commit", "--no-gpg-sign", "--message", "Change");
+        await GitAsync("commit", "--no-gpg-sign", "--allow-empty", "--message", message);
         return (await GitAsync("rev-parse", "HEAD"))[..8];
     }
 
