@@ -2,7 +2,7 @@
 // never repeats a call. The first failed call or wrong result ends it with an unhandled exception.
 //
 // Arguments: the addresses of the nodes. It answers each line of input when every worker has made progress since.
-// With a client library that has users, it logs in as "app". With one that has key spaces, it uses $RECOVERKV_SPACE.
+// It logs in as "app", in the key space $RECOVERKV_SPACE.
 
 using System.Text;
 using RecoverKV.Client;
@@ -10,15 +10,9 @@ using RecoverKV.Client.Contracts;
 
 const int Workers = 4, RoundsOfProgress = 20;
 
-#if SPACES
 await using var client = await RecoverKvClient.ConnectAsync(
     args,
     new() { User = "app", Password = "app-password", Space = Environment.GetEnvironmentVariable("RECOVERKV_SPACE") });
-#elif LOGIN
-await using var client = await RecoverKvClient.ConnectAsync(args, new() { User = "app", Password = "app-password" });
-#else
-await using var client = await RecoverKvClient.ConnectAsync(args);
-#endif
 await using var lease = await client.GrantLeaseAsync(TimeSpan.FromSeconds(10));
 var start = await client.PutAsync("leased", "here", new PutOptions { Lease = lease.Id });
 using var stop = new CancellationTokenSource();

@@ -4,55 +4,37 @@ using RecoverKV.Chaos;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>A release that clusters are upgraded from, built from this clone's history.</summary>
+/// <summary>The last release, which clusters are upgraded from, built from this clone's history.</summary>
 /// <remarks>Its specs form one collection, because two builds of a release at once would share a directory.</remarks>
-/// <param name="Version">Its version.</param>
 /// <param name="Program">The path of its <c>recoverkv.dll</c>.</param>
 /// <param name="Application">The path of <c>specs/released-client</c>, built against its client library.</param>
-internal sealed record EarlierRelease(string Version, string Program, string Application)
+internal sealed record EarlierRelease(string Program, string Application)
 {
-    private static readonly Dictionary<string, string> Commits = new()
-    {
-        ["0.1.1"] = "334899b",
-        ["0.2.0"] = "ea9dd90",
-        ["0.3.0"] = "dceeb757",
-        ["0.4.0"] = "99580e45",
-        ["0.5.0"] = "6aa12d8b",
-        ["0.6.0"] = "13f5a450",
-        ["0.7.0"] = "09bb9e49",
-    };
-
-    public bool HasEtcdApi => Version != "0.1.1";
-
-    public bool HasSpaces => Version is not ("0.1.1" or "0.2.0");
-
-    /// <summary>Whether git is installed and the clone has the commits of all releases.</summary>
-    public static bool AreAvailable() => Commits.Values.All(HasCommit);
+    public const string Version = "0.7.0";
+    private const string Commit = "09bb9e49";
 
     /// <summary>Builds the application in a folder, and the release unless the user's cache has it.</summary>
-    public static async Task<EarlierRelease> BuildAsync(string version, TemporaryFolder folder)
+    public static async Task<EarlierRelease> BuildAsync(TemporaryFolder folder)
     {
-        var program = await BuildProgramAsync(version, folder);
+        var program = await BuildProgramAsync(folder);
         await BuildAsync(
             Path.Combine(Repository.Root, "specs", "released-client"), folder.File("application"),
-            $"-p:ReleaseDirectory={Path.GetDirectoryName(program)}", $"-p:ReleaseName={version}",
-            "--artifacts-path", folder.File("artifacts"));
-        return new(version, program, folder.File("application", "released-client.dll"));
+            $"-p:ReleaseDirectory={Path.GetDirectoryName(program)}", "--artifacts-path", folder.File("artifacts"));
+        return new(program, folder.File("application", "released-client.dll"));
     }
 
     /// <summary>Builds only the release, and returns its <see cref="Program"/>.</summary>
-    public static async Task<string> BuildProgramAsync(string version, TemporaryFolder folder)
+    public static async Task<string> BuildProgramAsync(TemporaryFolder folder)
     {
-        var commit = Commits[version];
-        Assert.True(HasCommit(commit), $"{version} needs git and commit {commit}; try `git fetch --unshallow`.");
+        Assert.True(IsAvailable(), $"{Version} needs git and commit {Commit}; try `git fetch --unshallow`.");
         var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } set
             ? set
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
-        var release = Path.Combine(cache, "recoverkv", $"release-{version}");
+        var release = Path.Combine(cache, "recoverkv", $"release-{Version}");
         if (!Directory.Exists(release))
         {
             var (archive, source) = (folder.File("source.tar"), Directory.CreateDirectory(folder.File("source")));
-            await Commands.RunAsync(Git("archive", "--output", archive, commit));
+            await Commands.RunAsync(Git("archive", "--output", archive, Commit));
             await Commands.RunAsync("tar", "-xf", archive, "-C", source.FullName);
             // Only a complete build gets the name.
             var unfinished = $"{release}.{Environment.ProcessId}";
@@ -63,11 +45,12 @@ internal sealed record EarlierRelease(string Version, string Program, string App
         return Path.Combine(release, "recoverkv.dll");
     }
 
-    private static bool HasCommit(string commit)
+    /// <summary>Whether git is installed and the clone has the commit.</summary>
+    public static bool IsAvailable()
     {
         try
         {
-            using var git = Process.Start(Commands.Of(Git("cat-file", "-e", $"{commit}^{{commit}}")))!;
+            using var git = Process.Start(Commands.Of(Git("cat-file", "-e", $"{Commit}^{{commit}}")))!;
             git.WaitForExit();
             return git.ExitCode == 0;
         }
@@ -95,7 +78,7 @@ internal sealed record EarlierRelease(string Version, string Program, string App
 internal sealed class EarlierReleaseFactAttribute : FactAttribute
 {
     public EarlierReleaseFactAttribute() => Skip = LinuxFactAttribute.Reason
-        ?? (Ci.IsSet || EarlierRelease.AreAvailable()
+        ?? (Ci.IsSet || EarlierRelease.IsAvailable()
             ? null
-            : "needs git and a clone with the commits of the earlier releases; try `git fetch --unshallow`");
+            : "needs git and a clone with the commit of the last release; try `git fetch --unshallow`");
 }

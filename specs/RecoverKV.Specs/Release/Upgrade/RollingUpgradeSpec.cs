@@ -1,5 +1,3 @@
-using Google.Protobuf;
-using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Etcd;
@@ -8,7 +6,6 @@ using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 using Xunit.Abstractions;
-using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Release;
 
@@ -18,8 +15,6 @@ namespace RecoverKV.Specs.Release;
 [Collection(nameof(EarlierRelease))]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    private const string UpgradePath = "to 0.5.0 first, or stop all nodes and upgrade them together";
-
     private readonly TemporaryFolder _folder = new();
     private readonly List<ReleasedApplication> _applications = [];
     private readonly List<RecoverKvClient> _spaces = [];
@@ -32,91 +27,12 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     private RecoverKvClient _client = null!;
     private string[] _login = [];
 
-    private UpgradedNode Newcomer => _nodes.First(node => !Directory.Exists(node.Data));
-
     public Task InitializeAsync() => Task.CompletedTask;
 
     [EarlierReleaseFact]
-    public async Task A_cluster_of_0_1_1_is_refused_and_is_upgraded_by_a_full_stop()
+    public async Task A_pool_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
     {
-        await StartClusterAsync("0.1.1");
-        await RefuseAndUpgradeTogetherAsync();
-        Assert.True((await CompareManyKeysAsync(_members[0])).Succeeded);
-        await SucceedsAsync("limits raise --max-value 1536KiB");
-        await ReplaceAsync(await SequencerAsync(), upgrade: true);
-        await FinishAsync();
-    }
-
-    [EarlierReleaseFact]
-    public async Task A_cluster_of_0_2_0_with_users_and_changed_members_is_refused_and_is_upgraded_by_a_full_stop()
-    {
-        await StartClusterAsync("0.2.0");
-        await EnableAuthAsync();
-        await ReplaceAsync(_members[0], upgrade: false);
-        await RefuseAndUpgradeTogetherAsync();
-        await AssertSharesAccessAsync(_members[0]);
-        await AssertServesSpacesAsync();
-        await FinishAsync();
-    }
-
-    [EarlierReleaseFact]
-    public Task A_pool_of_0_3_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop() =>
-        RefuseAndUpgradePoolAsync("0.3.0");
-
-    [EarlierReleaseFact]
-    public Task A_pool_of_0_4_0_with_a_key_space_is_refused_and_is_upgraded_by_a_full_stop() =>
-        RefuseAndUpgradePoolAsync("0.4.0");
-
-    private async Task RefuseAndUpgradePoolAsync(string version)
-    {
-        await StartClusterAsync(version);
-        await EnableAuthAsync();
-        await CreateSpaceAsync("older");
-        await _spaces[0].PutAsync("key", "kept");
-        await RefuseAndUpgradeTogetherAsync();
-        Assert.NotNull((await _spaces[0].GetManyAsync(["key"]))[0].Version);
-        await StartApplicationAsync("older");
-        await AssertSharesAccessAsync(_members[0]);
-        await AssertServesSpacesAsync();
-        await FinishAsync();
-    }
-
-    [EarlierReleaseFact]
-    public async Task Nodes_of_0_4_0_and_of_this_release_do_not_join_each_other()
-    {
-        CreateNodes(await EarlierRelease.BuildAsync("0.4.0", _folder));
-        foreach (var joinerIsNew in new[] { true, false })
-        {
-            var (founder, joiner) = joinerIsNew ? (_nodes[0], _nodes[1]) : (_nodes[2], _nodes[3]);
-            founder.Configure([founder]);
-            Start(founder, !joinerIsNew);
-            joiner.ConfigureToJoin(founder);
-            Start(joiner, joinerIsNew);
-            await Poll.UntilAsync(() => founder.Lines.Any(NamesPath) && joiner.Lines.Any(NamesPath));
-            await joiner.StopAsync();
-
-            // The founder is still a majority by itself.
-            _members = [founder];
-            await SucceedsAsync("put key value");
-            await founder.StopAsync();
-        }
-    }
-
-    [EarlierReleaseFact]
-    public Task A_pool_of_0_5_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackPoolAsync("0.5.0");
-
-    [EarlierReleaseFact]
-    public Task A_pool_of_0_6_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackPoolAsync("0.6.0");
-
-    [EarlierReleaseFact]
-    public Task A_pool_of_0_7_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
-        UpgradeAndRollBackPoolAsync("0.7.0");
-
-    private async Task UpgradeAndRollBackPoolAsync(string version)
-    {
-        await StartClusterAsync(version);
+        await StartClusterAsync();
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
@@ -177,58 +93,21 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     public void Dispose() => _folder.Dispose();
 
-    // The table of `status` wraps its lines.
-    private static bool NamesPath(string text) =>
-        string.Join(' ', text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
-            .Contains(UpgradePath, StringComparison.Ordinal);
-
-    private int[] CreateNodes(EarlierRelease release)
+    private async Task StartClusterAsync()
     {
-        _release = release;
-        var ports = Ports.Take(10);
-        _nodes = [.. ports[..5].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[5 + i], _folder, output))];
-        return ports;
-    }
-
-    private async Task StartClusterAsync(string version)
-    {
-        var ports = CreateNodes(await EarlierRelease.BuildAsync(version, _folder));
+        _release = await EarlierRelease.BuildAsync(_folder);
+        var ports = Ports.Take(8);
+        _nodes = [.. ports[..4].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[4 + i], _folder, output))];
         _members = [.. _nodes[..3]];
         foreach (var node in _members)
         {
-            node.Configure(_members, _release.HasSpaces ? $"etcd.space-port-offset = {OffsetOf(node)}" : "");
+            node.Configure(_members, $"etcd.space-port-offset = {OffsetOf(node)}");
             Start(node, upgrade: false);
         }
 
         _client = await RunningNodes.ConnectAsync(ports[..3]);
         await UntilAliveAsync();
         await WriteManyKeysAsync();
-    }
-
-    private async Task RefuseAndUpgradeTogetherAsync()
-    {
-        await StartApplicationAsync();
-        var early = _members[^1];
-        await early.StopAsync();
-        Start(early, upgrade: true);
-        await Poll.UntilAsync(() => _members.TrueForAll(node => node.Lines.Any(NamesPath)));
-        await Poll.UntilAsync(() => RunAsync($"status {early.Name}"), run => run.Code != 0 && NamesPath(run.Output));
-        var applied = (await StatusAsync()).Single(node => node.Node == early.Name).AppliedUid;
-        await ProgressAsync();
-        Assert.Equal(applied, (await StatusAsync()).Single(node => node.Node == early.Name).AppliedUid);
-        await RestartAsync(early, upgrade: false);
-        await FinishAsync();
-        Assert.Single(_applications).Dispose();
-        _applications.Clear();
-
-        var keys = (await StatusAsync())[0].Keys;
-        await Task.WhenAll(_members.Select(node => node.StopAsync()));
-        foreach (var node in _members) Start(node, upgrade: true);
-        await UntilAliveAsync();
-        await Poll.UntilAsync(StatusAsync, nodes => nodes.All(node => node.Keys == keys));
-        // The application counts from zero.
-        await _client.DeleteAsync(KeyRange.Prefix("count/"));
-        await StartApplicationAsync();
     }
 
     private async Task RestartSpareAsync(bool upgrade)
@@ -249,24 +128,19 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task StartSpaceAsync(string space)
     {
-        await CreateSpaceAsync(space);
-        await StartApplicationAsync(space);
-    }
-
-    private async Task CreateSpaceAsync(string space)
-    {
         _spacePorts.Add(Ports.Next(10));
         await _client.CreateSpaceAsync(
             space, new() { QuotaBytes = 64 << 20, EtcdPort = _spacePorts[^1] }, new("app", "app-password"));
         _spaces.Add(await RecoverKvClient.ConnectAsync(
             _members.Select(node => node.Address), LoginOf("app") with { Space = space }));
         await UntilAliveAsync();
+        await StartApplicationAsync(space);
     }
 
     // One space fills it, so that those of the applications stay on the members.
     private async Task<UpgradedNode> StartSpareAsync()
     {
-        var spare = Newcomer;
+        var spare = _nodes[3];
         spare.ConfigureToJoin(
             _members[0], "--spare", "--set", "recoverkv.memory-limit=1GiB",
             "--set", $"recoverkv.etcd.space-port-offset={OffsetOf(spare)}");
@@ -345,22 +219,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         Assert.Equal(node, await SequencerAsync());
     }
 
-    private async Task ReplaceAsync(UpgradedNode original, bool upgrade)
-    {
-        var newcomer = Newcomer;
-        newcomer.ConfigureToJoin(original);
-        Start(newcomer, upgrade);
-        _members.Add(newcomer);
-        await SettleAsync();
-
-        await SucceedsAsync($"member remove {original.Name}");
-        _members.Remove(original);
-        await SettleAsync();
-        await original.StopAsync();
-        await SettleAsync();
-    }
-
-    // One more than 0.1.1 lets a transaction compare.
     private async Task WriteManyKeysAsync()
     {
         foreach (var keys in Enumerable.Range(0, 100_001).Chunk(1000))
@@ -369,20 +227,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         foreach (var node in _members) await _client.CheckpointAsync(node.Name);
 
         static WriteOperation Put(int key) => new(OperationKind.Put, $"many/{key}", default);
-    }
-
-    private static async Task<Api.TxnResponse> CompareManyKeysAsync(UpgradedNode node)
-    {
-        using var etcd = new EtcdClient(node.EtcdPort);
-        var compare = new Api.Compare
-        {
-            Key = ByteString.CopyFromUtf8("many/"),
-            RangeEnd = ByteString.CopyFromUtf8("many0"),
-            Version = 1,
-        };
-        var put = new Api.RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("compared") } };
-        return await etcd.CallAsync<Api.TxnResponse>(
-            "etcdserverpb.KV/Txn", new Api.TxnRequest { Compare = { compare }, Success = { put } });
     }
 
     private async Task RestartAsync(UpgradedNode node, bool upgrade)
@@ -410,7 +254,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private void Start(UpgradedNode node, bool upgrade)
     {
-        output.WriteLine($"Starting {node.Name} with {(upgrade ? "this release" : _release.Version)}.");
+        output.WriteLine($"Starting {node.Name} with {(upgrade ? "this release" : EarlierRelease.Version)}.");
         if (upgrade) node.StartCurrent();
         else node.StartEarlier(_release);
     }

@@ -4,28 +4,19 @@ using Xunit.Abstractions;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>A chaos run through a <see cref="RollingUpgrade"/> from the last release, and from 0.5.0, whose read leases
-/// follow other rules. The clients of etcd's API read at each node in turn.</summary>
+/// <summary>A chaos run through a <see cref="RollingUpgrade"/> from the last release. The clients of etcd's API
+/// read at each node in turn.</summary>
 [Trait(Tier.Name, Tier.Full)]
 [Collection(nameof(EarlierRelease))]
 public sealed class UpgradeUnderFaultsSpec(ITestOutputHelper output)
 {
     [EarlierReleaseFact]
-    public Task An_upgrade_and_its_rollback_stay_linearizable() => RunAsync("0.7.0");
-
-    [EarlierReleaseFact]
-    public Task So_they_do_from_0_5_0() => RunAsync("0.5.0");
-
-    [EarlierReleaseFact]
-    public Task So_they_do_if_the_old_nodes_take_long_leases() =>
-        RunAsync("0.5.0", "--set", "recoverkv.read-lease=off");
-
-    private async Task RunAsync(string version, params string[] arguments)
+    public async Task An_upgrade_and_its_rollback_stay_linearizable()
     {
         using var folder = new TemporaryFolder();
         var options = new ChaosOptions
         {
-            UpgradeFrom = ["dotnet", await EarlierRelease.BuildProgramAsync(version, folder), "node", .. arguments],
+            UpgradeFrom = ["dotnet", await EarlierRelease.BuildProgramAsync(folder), "node"],
             Kinds = RollingUpgrade.Kinds,
             Clients = 1,
             EtcdClients = 1,

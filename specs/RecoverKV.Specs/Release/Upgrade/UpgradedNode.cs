@@ -62,7 +62,7 @@ internal sealed class UpgradedNode(
         _options = ["--name", name, "--address", Address, "--join", member.Address, "--data", Data, .. more];
 
     public void StartEarlier(EarlierRelease release) =>
-        Start(["dotnet", release.Program, "node", .. _options, .. release.HasEtcdApi ? EtcdOptions : []]);
+        Start(["dotnet", release.Program, "node", .. _options, .. EtcdOptions]);
 
     public void StartCurrent() => Start(Commands.Program("recoverkv", ["node", .. _options, .. EtcdOptions]));
 
