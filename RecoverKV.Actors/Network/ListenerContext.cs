@@ -93,10 +93,6 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     public string? Refusal =>
         Volatile.Read(ref _refusal) is { } last && Environment.TickCount64 - last.At < Recent ? last.Text : null;
 
-    /// <summary>The same if the peer's release is too old. Both may still serve, under a sequencer of 0.5.0.</summary>
-    public string? OutdatedPeer =>
-        Refusal is { } text && text.Split(": ", 2) is [_, OutdatedPeers.Refusal] ? text : null;
-
     /// <summary>A peer was refused, or refused this node.</summary>
     public void Refused(string why) =>
         Volatile.Write(ref _refusal, new Refusing(Printable.Excerpt(why, 500), Environment.TickCount64));

@@ -33,7 +33,7 @@ internal static class NodeHandshake
         var request = NewRequest(context, role) with { To = to.Node.Name, Port = port };
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, $"{to}", cancellation).ConfigureAwait(false);
-        await ProveAsync(stream, incoming, context, to, $"{to}", request, response, objection, cancellation)
+        await ProveAsync(stream, incoming, context, $"{to}", request, response, objection, cancellation)
             .ConfigureAwait(false);
     }
 
@@ -57,8 +57,7 @@ internal static class NodeHandshake
         var identity = NodeIdentity.Decode(response.Identity)
             ?? throw new IOException($"rejected {address}: {OutdatedPeers.Refusal}");
         var objection = objectTo(identity.Member);
-        await ProveAsync(
-                stream, incoming, context, identity.Member, address, request, response, objection, cancellation)
+        await ProveAsync(stream, incoming, context, address, request, response, objection, cancellation)
             .ConfigureAwait(false);
         return identity;
     }
@@ -67,15 +66,15 @@ internal static class NodeHandshake
         role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Space: OutdatedPeers.ReleaseMark);
 
     private static async Task ProveAsync(
-        Stream stream, FrameReader incoming, ListenerContext context, Member peer, string to, HandshakeRequest request,
+        Stream stream, FrameReader incoming, ListenerContext context, string to, HandshakeRequest request,
         HandshakeResponse response, string? objection, CancellationToken cancellation)
     {
         var identity = request.AsksIdentity ? response.Identity : default;
-        // Releases before 0.3.0 leave the release mark out of their proof.
-        if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? OutdatedPeers.Refusal : WrongSecret;
-        if (objection is null && response.Release == 0 && request.Role != Role.Lane
-            && await IsOutdatedAsync().ConfigureAwait(false))
-            objection = OutdatedPeers.Refusal;
+        // The release comes first, because the oldest ones compute their proof differently.
+        if (response.Release < OutdatedPeers.OldestRelease) objection ??= OutdatedPeers.Refusal;
+        if (response.Nonce.Length != NonceBytes || !CryptographicOperations.FixedTimeEquals(
+                response.Proof.Span, context.Proof(accepts: true, request, response.Nonce, identity)))
+            objection ??= WrongSecret;
         if (objection is not null)
         {
             // The peer gets the reason for its log. It has not proven that it knows the secret, so it gets nothing
@@ -90,13 +89,6 @@ internal static class NodeHandshake
             Release: OutdatedPeers.OwnRelease);
         await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
         await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
-
-        Task<bool> IsOutdatedAsync() => request.Role == Role.Probe && to != peer.Endpoint
-            ? OutdatedPeers.AskBrieflyAsync(context, peer)
-            : OutdatedPeers.IsOutdatedAsync(context, peer, cancellation);
-
-        bool Proves(HandshakeRequest read) => response.Nonce.Length == NonceBytes && CryptographicOperations
-            .FixedTimeEquals(response.Proof.Span, context.Proof(accepts: true, read, response.Nonce, identity));
     }
 
     /// <summary>The side that was connected to.</summary>
@@ -132,8 +124,7 @@ internal static class NodeHandshake
             return WrongSecret;
         }
 
-        if (answer.Release == 0 && await OutdatedPeers.IsSenderOutdatedAsync(context, request).ConfigureAwait(false))
-            return OutdatedPeers.Refusal;
+        if (answer.Release < OutdatedPeers.OldestRelease) return OutdatedPeers.Refusal;
         await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), cancellation)
             .ConfigureAwait(false);
         return null;

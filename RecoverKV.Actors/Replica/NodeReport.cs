@@ -156,8 +156,7 @@ internal sealed class NodeReport(
     private string? Reason(TimeSpan now, string? trouble)
     {
         // The protocol sees a refused or unreachable peer only as silence, so the transport supplies the cause.
-        var own = core.Reason(now) ?? (core.Serves(now) ? null : context?.Refusal) ?? trouble
-            ?? context?.OutdatedPeer;
+        var own = core.Reason(now) ?? (core.Serves(now) ? null : context?.Refusal) ?? trouble;
         var peers = context?.DescribeProblems();
         return own is null || peers is null ? own ?? peers : $"{own}; {peers}";
     }

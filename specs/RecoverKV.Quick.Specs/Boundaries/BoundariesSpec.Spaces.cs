@@ -15,7 +15,6 @@ public sealed partial class BoundariesSpec
         new("Actors/Listener/ConnectionAcceptor.cs Server/Spaces/KeySpaces.cs Server/Spaces/Fronts/SpaceCalls.cs "
             + "Server/ActorApi/SpaceStores.cs Server/Etcd/EtcdEndpoint.cs Server/Http/Console/SpaceConsoles.cs",
             "They route a client by the name that it gives, and the catalogue does not list this one."),
-        new("Actors/Network/OutdatedPeers.cs", "A node's handshake marks its release in the field for a key space."),
         new("Server/Spaces/Planning/CommandChecks.cs Server/Spaces/Hosting/SpaceFiles.cs",
             "No other space may take its name."),
         new("Server/Spaces/Planning/Impact.cs Server/Spaces/Hosting/NodeReporter.cs Server/Monitoring/SpaceGauges.cs "

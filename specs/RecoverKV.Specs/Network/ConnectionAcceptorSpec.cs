@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Network;
 public sealed class ConnectionAcceptorSpec : IAsyncLifetime
 {
     private const string OtherSecret = "another secret than theirs";
-    private const string UpgradePath = "to 0.5.0 first, or stop all nodes and upgrade them together";
+    private const string UpgradePath = "to 0.7.0 first, or stop all nodes and upgrade them together";
     private static readonly TimeSpan Limit = BarePeer.Limit;
     private static readonly byte[] Nonce = new byte[16];
     private readonly Neighbours _nodes = new("a", "b", "c");
@@ -60,18 +60,18 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(Role.Node)]
-    [InlineData(Role.Lane)]
-    [InlineData(Role.Probe)]
-    [InlineData(Role.Pool)]
-    [InlineData(Role.Spaces)]
-    [InlineData(Role.Tunnel)]
-    public async Task A_node_without_the_release_mark_is_refused_and_both_sides_learn_the_upgrade_path(object role)
+    [InlineData(Role.Node, 0)]
+    [InlineData(Role.Node, 6)]
+    [InlineData(Role.Lane, 6)]
+    [InlineData(Role.Probe, 6)]
+    [InlineData(Role.Pool, 6)]
+    [InlineData(Role.Spaces, 6)]
+    [InlineData(Role.Tunnel, 6)]
+    public async Task A_node_older_than_0_7_0_is_refused_and_both_sides_learn_the_upgrade_path(object role, int release)
     {
-        using var peer = await GreetWithoutMarkAsync((Role)role);
+        using var peer = await GreetAsync((Role)role, release);
         await AssertRefusedAsync(peer, UpgradePath);
         Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
-        Assert.Equal(_context.Refusal, _context.OutdatedPeer);
     }
 
     [Theory]
@@ -80,21 +80,22 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     [InlineData(Role.Pool)]
     [InlineData(Role.Spaces)]
     [InlineData(Role.Tunnel)]
-    public async Task A_node_of_0_4_0_is_not_connected_to_until_it_runs_0_5_0(object role)
+    public async Task An_older_node_is_not_connected_to_until_it_runs_0_7_0(object role)
     {
         using var listener = Listen("b");
         var (connector, b) = (new PeerConnector(_context, Limit, static _ => { }), _nodes.ListenerContext("b"));
-        foreach (var isOutdated in new[] { true, false })
+        foreach (var release in new[] { 0, 6, 7 })
         {
             var connecting = ConnectAndCloseAsync();
             var (peer, knock) = await BarePeer.AcceptAsync(listener);
             using var closing = peer;
             var identity = knock.AsksIdentity ? b.Identity().Encode() : [];
-            var proof = b.Proof(accepts: true, knock, Nonce, identity);
-            await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, "", Nonce, proof, identity).Encode());
-            await AnswerLoginAsync(listener, isOutdated);
-            Assert.Equal(isOutdated ? OutdatedPeers.Refusal : "", (await peer.WelcomeAsync())!.Refusal);
-            if (isOutdated)
+            // The oldest releases leave the release mark out of their proof.
+            var proof = b.Proof(accepts: true, release == 0 ? knock with { Space = "" } : knock, Nonce, identity);
+            await peer.SendAsync(
+                new HandshakeResponse(HandshakeRequest.Version, "", Nonce, proof, identity, Release: release).Encode());
+            Assert.Equal(release < 7 ? OutdatedPeers.Refusal : "", (await peer.WelcomeAsync())!.Refusal);
+            if (release < 7)
                 Assert.Contains(UpgradePath, (await Assert.ThrowsAsync<IOException>(() => connecting)).Message);
             else
                 await Task.WhenAll(ProveAsync(peer, []), connecting);
@@ -110,48 +111,19 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_of_0_5_0_gets_in_although_its_listed_address_is_silent()
+    public async Task A_node_of_0_7_0_gets_in()
     {
-        using var listener = Listen("b");
-        await Who_knows_the_secret_gets_in();
+        using var peer = await GreetAsync(Role.Node, release: 7);
+        Assert.Equal(HandshakeRequest.Version, (await peer.WelcomeAsync())!.Version);
+        await AssertToldOnlyOfAsync(peer);
     }
 
     [Fact]
-    public async Task A_node_that_takes_no_more_clients_is_not_taken_for_outdated()
+    public async Task A_request_without_a_release_and_the_secret_does_not_cut_a_node_off()
     {
-        using var listener = Listen("b");
-        var asking = OutdatedPeers.IsOutdatedAsync(_context, _nodes["b"], default);
-        using var peer = (await BarePeer.AcceptAsync(listener)).Peer;
-        await peer.SendAsync(new HandshakeResponse(0, "this node has too many connections").Encode());
-        Assert.False(await asking.WaitAsync(Limit));
-    }
-
-    [Fact]
-    public async Task A_node_that_states_its_release_is_not_asked()
-    {
-        using var listener = Listen("b");
-        using var peer = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
-        var associating = AssociateAsync("b");
-        Assert.Null(await AnswerAsync(listener, isOlder: false));
-        await associating;
-        Assert.False(listener.Pending());
-    }
-
-    [Fact]
-    public async Task A_request_without_the_release_mark_and_the_secret_does_not_cut_a_node_off()
-    {
-        using var peer = await GreetWithoutMarkAsync(Role.Node, _nodes.ListenerContext("b", OtherSecret));
+        using var peer = await GreetAsync(Role.Node, release: 0, _nodes.ListenerContext("b", OtherSecret));
         Assert.Contains("recoverkv.secret", (await peer.WelcomeAsync())!.Refusal, StringComparison.Ordinal);
         await AssertToldOfNobodyAsync();
-    }
-
-    [Fact]
-    public async Task A_node_older_than_0_3_0_is_not_connected_to_and_both_sides_learn_the_upgrade_path()
-    {
-        using var listener = Listen("b");
-        var associating = AssociateAsync("b");
-        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: true), StringComparison.Ordinal);
-        await AssertFailsAsync(associating, UpgradePath);
     }
 
     [Fact]
@@ -420,7 +392,9 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         using var next = peer;
         Assert.NotEqual(knock.Nonce, second.Nonce);
         var proof = _nodes.ListenerContext("b").Proof(accepts: true, knock, Nonce);
-        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, Nonce: Nonce, Proof: proof).Encode());
+        await peer.SendAsync(
+            new HandshakeResponse(HandshakeRequest.Version, "", Nonce, proof, Release: OutdatedPeers.OwnRelease)
+                .Encode());
         // Nothing is proven to it.
         var answer = await peer.WelcomeAsync();
         Assert.Equal((0, 0), (answer!.Version, answer.Proof.Length));
@@ -556,18 +530,18 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         return (knock, response);
     }
 
-    // Greets as b does with 0.3.0 or earlier.
-    private async Task<BarePeer> GreetWithoutMarkAsync(Role role, ListenerContext? prover = null)
+    // Greets as b does with this release.
+    private async Task<BarePeer> GreetAsync(Role role, int release, ListenerContext? prover = null)
     {
         var peer = await ConnectAsync();
-        var (knock, response) = await HelloAsync(peer, h => h with { Role = role, Space = "" });
+        var (knock, response) = await HelloAsync(peer, h => h with { Role = role });
         prover ??= _nodes.ListenerContext("b");
-        await ProveAsync(peer, prover.Proof(accepts: false, knock, response.Nonce, response.Identity));
+        await ProveAsync(peer, prover.Proof(accepts: false, knock, response.Nonce, response.Identity), release);
         return peer;
     }
 
-    private static Task ProveAsync(BarePeer peer, byte[] proof) =>
-        peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, Proof: proof).Encode());
+    private static Task ProveAsync(BarePeer peer, byte[] proof, int release = OutdatedPeers.OwnRelease) =>
+        peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, Proof: proof, Release: release).Encode());
 
     private async Task AssertRefusedAsync(BarePeer peer, string why)
     {
@@ -594,29 +568,6 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     {
         var inbound = Assert.IsType<InboundAssociation>(await _told.Reader.ReadAsync().AsTask().WaitAsync(Limit));
         Assert.Equal(peer.Port, inbound.Association.RemoteAddress.Port);
-    }
-
-    // Accepts a connection as b. A release before 0.3.0 skips the field for a key space.
-    private async Task<string?> AnswerAsync(TcpListener listener, bool isOlder)
-    {
-        var (peer, knock) = await BarePeer.AcceptAsync(listener);
-        using var _ = peer;
-        return await NodeHandshake.AcceptAsync(
-            peer.Stream, peer.Incoming, _nodes.ListenerContext("b"), isOlder ? knock with { Space = "" } : knock,
-            default);
-    }
-
-    // Takes a node's login as b does with 0.4.0, or else with 0.5.0.
-    private async Task AnswerLoginAsync(TcpListener listener, bool isOutdated)
-    {
-        using var peer = (await BarePeer.AcceptAsync(listener)).Peer;
-        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, Nonce: Nonce).Encode());
-        var login = Assert.IsType<LoginRequest>(ClientCodec.Decode((await peer.NextAsync())!));
-        Assert.Equal(Delegation.Proof(_context.Secret, _nodes["b"].Endpoint, Nonce, Principal.Node), login.Proof);
-        var reply = new LoginReply(LoginStatus.Done);
-        var body = ClientCodec.Encode(reply);
-        body.Bool(4, isOutdated);
-        await peer.SendAsync([.. ClientCodec.Head(reply), .. body.ToArray()]);
     }
 
     private TcpListener Listen(string node)

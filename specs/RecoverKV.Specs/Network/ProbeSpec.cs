@@ -41,23 +41,6 @@ public sealed class ProbeSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_probe_finds_a_node_of_0_5_0_whose_announced_address_is_silent()
-    {
-        using var silent = new TcpListener(IPAddress.Loopback, _nodes["c"].Port);
-        silent.Start();
-        var probe = ConnectAsync(Role.Probe);
-        var (peer, request) = await BarePeer.AcceptAsync(_listener);
-        using var _ = peer;
-        var (nonce, identity) = (new byte[16], new NodeIdentity(_nodes["c"]).Encode());
-        var proof = _nodes.ListenerContext("c").Proof(true, request, nonce, identity);
-        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, "", nonce, proof, identity).Encode());
-
-        Assert.Equal("", (await peer.WelcomeAsync())!.Refusal);
-        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version).Encode());
-        Assert.Equal(_nodes["c"], (await probe).Member);
-    }
-
-    [Fact]
     public async Task The_pool_connects_only_to_the_node_whose_address_it_is()
     {
         var connecting = ConnectAsync(Role.Pool);
@@ -74,7 +57,9 @@ public sealed class ProbeSpec : IDisposable
         var nonce = new byte[16];
         var proof = _nodes.ListenerContext("c").Proof(true, request, nonce, new NodeIdentity(_nodes["c"]).Encode());
         var other = new NodeIdentity(_nodes["b"]).Encode();
-        await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version, "", nonce, proof, other).Encode());
+        await peer.SendAsync(
+            new HandshakeResponse(HandshakeRequest.Version, "", nonce, proof, other, Release: OutdatedPeers.OwnRelease)
+                .Encode());
 
         Assert.Contains("secret does not match", (await Assert.ThrowsAsync<IOException>(() => probe)).Message);
         Assert.True((await peer.WelcomeAsync())!.Proof.IsEmpty);
@@ -89,7 +74,7 @@ public sealed class ProbeSpec : IDisposable
         Assert.Equal(((int)Role.Client, (int)Role.Probe), (knock.Role, knock.NewerRole));
         await peer.SendAsync(new HandshakeResponse(HandshakeRequest.Version).Encode());
 
-        Assert.Contains("to 0.5.0 first", (await Assert.ThrowsAsync<IOException>(() => probe)).Message);
+        Assert.Contains("to 0.7.0 first", (await Assert.ThrowsAsync<IOException>(() => probe)).Message);
         Assert.Null(await peer.NextAsync());
     }
 
