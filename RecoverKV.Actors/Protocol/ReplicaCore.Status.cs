@@ -174,8 +174,7 @@ internal sealed partial class ReplicaCore
     internal LogEntry? EntryAt(Uid uid) => _parts.Log.Entries.Find(uid);
 
     /// <summary>R12: the header of a message to a node.</summary>
-    public Header HeaderTo(NodeId to, PeerMessage? message = null) =>
-        _parts.Identity.HeaderTo(to, message is null ? Header.OldestVersion : Header.VersionOf(message));
+    public Header HeaderTo(NodeId to) => _parts.Identity.HeaderTo(to);
 
     /// <summary>The node that leads, as far as this replica has heard within a lease time; null if none does.</summary>
     public NodeId? KnownSequencer(TimeSpan now)

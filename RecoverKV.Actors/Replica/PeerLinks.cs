@@ -66,7 +66,7 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
             var (outgoing, incoming) = _context.LinksWith(member.Node.Name);
             if (outgoing || !(incoming || core.View.IsInSync(member))) continue;
             var ignored = new ProbeReply(Epoch.Zero, 0);
-            Send(new PeerEnvelope(core.HeaderTo(member.Node, ignored), ignored));
+            Send(new PeerEnvelope(core.HeaderTo(member.Node), ignored));
         }
     }
 

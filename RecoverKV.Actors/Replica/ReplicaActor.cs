@@ -186,7 +186,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     replica.OnEvent(journalEvent);
                     break;
                 case Effect.Send(var to, var message):
-                    replica.Peers.Send(new PeerEnvelope(core.HeaderTo(to, message), message));
+                    replica.Peers.Send(new PeerEnvelope(core.HeaderTo(to), message));
                     break;
                 case Effect.ToSequencer(var message):
                     replica.Sequencer.Tell(message);

@@ -97,7 +97,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             {
                 // Broadcast batches, commits and heartbeats: to the other nodes, and to this node's replica.
                 case Effect.Send(var to, var message):
-                    _peers.Send(new PeerEnvelope(_sequencer.HeaderTo(to, message), message));
+                    _peers.Send(new PeerEnvelope(_sequencer.HeaderTo(to), message));
                     break;
                 case Effect.ToReplica(var message):
                     if (message is SequencerOutput.Resigned) _clients.View = _clients.View with { Sequencer = null };

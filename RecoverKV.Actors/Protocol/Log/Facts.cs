@@ -18,17 +18,6 @@ internal sealed record Batch(Epoch Epoch, Uid First, IReadOnlyList<WriteRequest>
     /// <summary>The uid of the last entry.</summary>
     public Uid Last => First + (Requests.Count - 1);
 
-    /// <summary>R12: the version that a message with it needs.</summary>
-    internal int Version
-    {
-        get
-        {
-            var version = Header.OldestVersion;
-            for (var i = 0; i < Requests.Count; i++) version = Math.Max(version, EntryAt(i).Version);
-            return version;
-        }
-    }
-
     /// <summary>An entry, counted from 0; one that was cut out of the log is not decoded for it.</summary>
     internal LogEntry EntryAt(int index) =>
         Requests is EntryRun run ? run.Entries[index] : new LogEntry(Epoch, Requests[index]);

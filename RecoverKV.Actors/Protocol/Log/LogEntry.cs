@@ -7,25 +7,15 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Encoded">The wire form of its request.</param>
 /// <param name="Decoded">The request itself while it has not been applied; afterwards a peer may still ask for it, but
 /// needs its bytes only, and its objects would burden the garbage collector.</param>
-/// <param name="NeedsNewBuild">R12: whether a message with it has the newer form.</param>
-internal readonly record struct LogEntry(
-    Epoch Epoch, ReadOnlyMemory<byte> Encoded, WriteRequest? Decoded, bool NeedsNewBuild)
+internal readonly record struct LogEntry(Epoch Epoch, ReadOnlyMemory<byte> Encoded, WriteRequest? Decoded)
 {
     /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
     private const int Overhead = 64;
 
-    private readonly byte _commandVersion = Decoded switch
-    {
-        { Command: ChangeAccess } or { Principal: not null } => Header.AccessVersion,
-        { Command: AdvanceLeaseClock } => Header.LeaseClockVersion,
-        { Command: Transaction { IsUnbounded: true } } => Header.UnboundedVersion,
-        _ => 0,
-    };
-
     private readonly uint _time = Decoded?.Time ?? 0;
 
     /// <summary>That of a request.</summary>
-    public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request, request.NeedsNewBuild)
+    public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request)
     {
     }
 
@@ -34,10 +24,6 @@ internal readonly record struct LogEntry(
 
     /// <summary>Roughly what it takes in memory.</summary>
     public int Size => Encoded.Length + Overhead;
-
-    /// <summary>R12: the version that a message with it needs.</summary>
-    internal int Version =>
-        _commandVersion > 0 ? _commandVersion : NeedsNewBuild ? Header.CommandsVersion : Header.OldestVersion;
 
     internal bool IsNone => Encoded.IsEmpty;
 

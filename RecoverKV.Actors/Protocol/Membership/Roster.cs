@@ -55,10 +55,6 @@ internal sealed record Roster
     /// <summary>The nodes, without the reserved addresses from which no node has joined.</summary>
     public IEnumerable<NodeId> Named => Nodes.Where(node => !node.IsUnnamed).Select(node => node.Node);
 
-    /// <summary>R12: the peer protocol version that a node needs to read it.</summary>
-    public int PeerVersion =>
-        Array.Exists(Nodes, node => node.IsObserver) ? Header.ReadIndexVersion : Header.MembershipVersion;
-
     /// <summary>What the configuration says, for a cluster whose view has no roster yet.</summary>
     public static Roster Configured(ProtocolOptions options) => new()
     {

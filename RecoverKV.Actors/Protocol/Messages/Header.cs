@@ -10,48 +10,17 @@ namespace RecoverKV.Actors.Protocol;
 internal readonly record struct Header(
     MemberId From, NodeId To, Guid Cluster, ulong Settings, int Version = Header.OldestVersion)
 {
-    /// <summary>The oldest form that is read. Forms before it had no header.</summary>
+    /// <summary>The oldest version that is read. A sender that knows of no roster writes it.</summary>
     public const int OldestVersion = 2;
 
-    /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
-    /// that older builds can read it whenever possible.</summary>
-    internal const int NewestVersion = ForwardVersion;
-
-    /// <summary>The version that adds commands, counters, and states with key history.</summary>
-    internal const int CommandsVersion = 3;
-
-    /// <summary>The version that adds the lease clock.</summary>
-    internal const int LeaseClockVersion = 4;
-
-    /// <summary>The version that adds unbounded transactions.</summary>
-    internal const int UnboundedVersion = 5;
-
-    /// <summary>The version that adds views with a roster. All messages of a cluster that has one bear it.</summary>
+    /// <summary>R15: this version, or a later one, says that the sender knows of a roster.</summary>
     internal const int MembershipVersion = 6;
 
-    /// <summary>The version that adds users and roles.</summary>
-    internal const int AccessVersion = 7;
+    /// <summary>The newest version that every peer reads, because older nodes cannot connect.</summary>
+    internal const int BaseVersion = 9;
 
-    /// <summary>The version that adds the read index, probes and observers.</summary>
-    internal const int ReadIndexVersion = 8;
-
-    /// <summary>The version that adds forwarding.</summary>
-    internal const int ForwardVersion = 9;
-
-    /// <summary>The version of the form that a message needs.</summary>
-    public static int VersionOf(PeerMessage message) => message switch
-    {
-        Append m => m.Batch.Version,
-        Entries { Batches.Length: > 0 } m => m.Batches.Max(batch => batch.Version),
-        StatePage { Chunk.Totals.Access: > 0 } => AccessVersion,
-        StatePage { Chunk: { } chunk } => chunk.Totals.LeaseClock > 0 ? LeaseClockVersion : CommandsVersion,
-        InstallView { View.Roster: { } roster } => roster.PeerVersion,
-        Promise { View.Roster: { } roster } => roster.PeerVersion,
-        Synchronize { Base.Roster: { } roster } => roster.PeerVersion,
-        ReadIndexRequest or ReadIndexReply or Probe or ProbeReply or Confirm or ConfirmReply => ReadIndexVersion,
-        Forward or ForwardReply => ForwardVersion,
-        _ => OldestVersion,
-    };
+    /// <summary>The newest version that is read.</summary>
+    internal const int NewestVersion = BaseVersion;
 
     /// <summary>Whether the rest of the message can be read.</summary>
     public bool IsReadable => Version is >= OldestVersion and <= NewestVersion;

@@ -58,9 +58,9 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         cluster == Guid.Empty ? "a cluster without an id" : $"cluster {cluster.ToString("N")[..8]}";
 
     /// <summary>The header of a message to a node.</summary>
-    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) => new(
+    public Header HeaderTo(NodeId to) => new(
         _self, to, log.Cluster, UsesRoster ? _recorded : _configured,
-        KnowsOfRoster ? Math.Max(version, Header.MembershipVersion) : version);
+        KnowsOfRoster ? Header.MembershipVersion : Header.OldestVersion);
 
     /// <summary>Why a peer was recently rejected; null if none was.</summary>
     public string? RecentRejection(TimeSpan now) =>

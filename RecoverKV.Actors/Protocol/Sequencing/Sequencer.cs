@@ -105,8 +105,7 @@ internal sealed class Sequencer
     }
 
     /// <summary>R12: the header of a message to another node.</summary>
-    public Header HeaderTo(NodeId to, PeerMessage message) =>
-        _header with { To = to, Version = Math.Max(_header.Version, Header.VersionOf(message)) };
+    public Header HeaderTo(NodeId to) => _header with { To = to };
 
     /// <summary>R3, R9: queues the writes of one client, in the order of its calls. Each one is answered unless the
     /// sequencer fails. Returns whether <see cref="AssignUids"/> must follow.</summary>

@@ -18,10 +18,9 @@ internal sealed class Upkeep(
     /// <summary>Whether this node can log the passing of time and expire leases now.</summary>
     public bool CanExpireLeases => leadership.Status is { } status && CanLogTime(status);
 
-    /// <summary>R12: the peer protocol version that all nodes are known to support. It is at least that of 0.5.0,
-    /// because older nodes cannot connect. Nodes that are not in-sync count too, because they could not catch up with a
-    /// log that has newer commands.</summary>
-    public int CommonVersion => context.Nodes.Min(node => _versions.GetValueOrDefault(node, Header.ForwardVersion));
+    /// <summary>R12: the peer protocol version that all nodes are known to support. Nodes that are not in-sync count
+    /// too, because they could not catch up with a log that has newer commands.</summary>
+    public int CommonVersion => context.Nodes.Min(node => _versions.GetValueOrDefault(node, Header.BaseVersion));
 
     /// <summary>R18: when the client leases of a view that rests need the next tick.</summary>
     public TimeSpan DueAt { get; private set; } = TimeSpan.MaxValue;

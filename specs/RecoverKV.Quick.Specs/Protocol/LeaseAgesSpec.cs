@@ -178,7 +178,7 @@ public sealed class LeaseAgesSpec
         kit.AllAcknowledge(2);
         var effects = kit.Run(10, 2, 2);
         Assert.True(Assert.Single(Entries(effects)).IsTakeover);
-        Assert.Equal(4, Header.VersionOf(Assert.Single(effects.SentTo(2).OfType<Append>())));
+        Assert.Single(effects.SentTo(2).OfType<Append>());
     }
 
     [Fact]

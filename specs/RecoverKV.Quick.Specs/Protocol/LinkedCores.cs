@@ -250,7 +250,7 @@ internal sealed partial class LinkedCores
             if (effect is Effect.Send send)
             {
                 var dueAt = Time + Delay(node, NumberOf(send.To));
-                _sent.Enqueue((node, core.HeaderTo(send.To, send.Message), send.Message), (dueAt, ++_messages));
+                _sent.Enqueue((node, core.HeaderTo(send.To), send.Message), (dueAt, ++_messages));
             }
             else if (effect is Effect.Journal journal)
                 _unsynced[node - 1].Enqueue((Time + DiskDelay(node), journal.Number));

@@ -68,17 +68,13 @@ public sealed class ObserversSpec
     }
 
     [Fact]
-    public void A_promoted_observer_becomes_a_member_and_the_roster_needs_version_8_only_until_then()
+    public void A_promoted_observer_becomes_a_member()
     {
         var cluster = Observed(1);
-        Assert.Equal(Header.ReadIndexVersion, Header.VersionOf(new InstallView(cluster.View)));
-        Assert.Equal(Header.ReadIndexVersion, Header.VersionOf(Promise(9, cluster.View, 0, 0)));
-        Assert.Equal(Header.ReadIndexVersion, Header.VersionOf(new Synchronize(E(9), cluster.View, U(0), Node(1))));
         Assert.Equal(Done, cluster.Ask(Promote, "n2").Status);
         cluster.Wait(500);
         Assert.Equal(("n1 n2", NodeMode.Alive), (cluster.Members, cluster[2].Mode));
         Assert.Equal(Done, cluster.Ask(Promote, "n2").Status);
-        Assert.Equal(Header.MembershipVersion, Header.VersionOf(new InstallView(cluster.View)));
     }
 
     [Fact]

@@ -150,7 +150,7 @@ public sealed class UpkeepSpec
     public void R12_the_common_version_is_that_of_the_oldest_node()
     {
         var kit = Sequencer(log: 9);
-        Assert.Equal(Header.ForwardVersion, kit.Core.CommonVersion);
+        Assert.Equal(Header.BaseVersion, kit.Core.CommonVersion);
         kit.Run(120, 9, 2, 3);
         Assert.Equal(Header.NewestVersion, kit.Core.CommonVersion);
         kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 9) with { Version = Header.NewestVersion - 1 });

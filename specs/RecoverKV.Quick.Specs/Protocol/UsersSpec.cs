@@ -30,7 +30,6 @@ public sealed class UsersSpec
         Assert.Equal(Principal.Node, Logged(_kit.Submit(_admin, Change(AccessAction.AddUser, 1))).Principal);
         var stamped = Logged([.. _kit.Submit(_admin, Write(1, "k")), .. _kit.AllAcknowledge(3)]);
         Assert.Equal(Principal.Node, WriteRequestCodec.Decode(stamped.Encoded).Principal);
-        Assert.Equal(Header.AccessVersion, new LogEntry(E(2), stamped).Version);
     }
 
     [Fact]

@@ -23,16 +23,14 @@ public class PeerCodecSpec
             Assert.Equal(bytes, PeerCodec.Encode(read));
         }, iter: 300);
 
-    [Theory]
-    [InlineData(false, Header.OldestVersion)]
-    [InlineData(true, Header.CommandsVersion)]
-    public void Applied_entries_are_sent_as_their_bytes_without_being_decoded(bool isNew, int version)
+    [Fact]
+    public void Applied_entries_are_sent_as_their_bytes_without_being_decoded()
     {
         byte[] noRequest = [0xFF, 0xFF];
         Assert.Throws<FormatException>(() => WriteRequestCodec.Decode(noRequest));
         var batch = new Batch(new Epoch(1), new Uid(1), [new WriteRequest
         {
-            Session = 1, Number = 1, LowWater = 0, Operations = [], Encoded = noRequest, NeedsNewBuild = isNew,
+            Session = 1, Number = 1, LowWater = 0, Operations = [], Encoded = noRequest,
         }]);
         var log = new EntryLog(LogBase.None);
         log.Append(batch, fact: 1);
@@ -40,7 +38,6 @@ public class PeerCodecSpec
         log.Applied(batch.First);
 
         var entries = new Entries(batch.Epoch, 7, log.Read(new UidRange(batch.First, batch.Last), 10, 1000));
-        Assert.Equal(version, Header.VersionOf(entries));
         var header = Generators.Header.Single();
         Assert.Equal(
             PeerCodec.Encode(new PeerEnvelope(header, entries with { Batches = [batch] })),

@@ -393,7 +393,7 @@ internal sealed class SimulatedNode
                 Disk.Append(journal.Number, journal.Fact);
                 break;
             case Effect.Send send:
-                Send(core.HeaderTo(send.To, send.Message), send.Message);
+                Send(core.HeaderTo(send.To), send.Message);
                 break;
             case Effect.ToSequencer(var message) when core == Core:
                 if (message is SequencerInput.Lead { IsFirst: true })

@@ -133,7 +133,7 @@ internal sealed class SimulatedSequencer
                 _toReplica.Post(() => ToReplica(core => core.Receive(_node.Clock, message)));
                 break;
             case Effect.Send(var to, var message):
-                _node.Send(Sequencer.HeaderTo(to, message), message);
+                _node.Send(Sequencer.HeaderTo(to), message);
                 break;
             case Effect.AnswerWrite(Caller caller, var answer):
                 _node.Answer(caller.Attempt, answer);
