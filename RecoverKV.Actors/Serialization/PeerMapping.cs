@@ -116,7 +116,6 @@ internal static class PeerMapping
             Id = m.Id,
             At = m.At.Value,
             After = m.After is { } after ? StateCodec.ToProto(after) : null,
-            TakesRows = m.TakesRows,
             More = m.More,
             MaxBytes = m.MaxBytes,
             Taken = m.Taken + 1 ?? 0,
@@ -196,7 +195,6 @@ internal static class PeerMapping
         "S" when Peer.FetchState.Parser.Parse(body) is var m => new FetchState(
             new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null)
         {
-            TakesRows = m.TakesRows,
             More = m.More,
             MaxBytes = m.MaxBytes,
             Taken = m.Taken == 0 ? null : m.Taken - 1,

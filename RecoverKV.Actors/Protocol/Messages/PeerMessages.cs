@@ -287,14 +287,10 @@ internal sealed record Compacted(Epoch Epoch, long Id, Uid Checkpoint) : PeerMes
 /// <param name="After">Where the part before ended; null for the first.</param>
 internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? After) : PeerMessage(Epoch)
 {
-    /// <summary>Always set, because a node of 0.5.0 sends <see cref="StatePart.Rows"/> only on request.</summary>
-    public bool TakesRows { get; init; }
-
-    /// <summary>How many further parts may follow without a request. A node of 0.5.0 sends none.</summary>
+    /// <summary>How many further parts may follow without a request.</summary>
     public int More { get; init; }
 
-    /// <summary>The size of each response, unless a single record is larger; 0 lets the sender choose, as a node of
-    /// 0.6.0 always does.</summary>
+    /// <summary>The size of each response, unless a single record is larger; 0 lets the sender choose.</summary>
     public int MaxBytes { get; init; }
 
     /// <summary>With the id 0: the transfer has not ended, and this process has taken so many bytes of parts and
@@ -315,7 +311,7 @@ internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : Peer
     /// <summary>Whether the sender's journal is nearing its limit, so that the receiver should not throttle.</summary>
     public bool IsUrgent { get; init; }
 
-    /// <summary>With the id 0: whether the sender reads <see cref="FetchState.Taken"/>, which 0.6.0 does not.</summary>
+    /// <summary>With the id 0: always set, because 0.7.0 sends <see cref="FetchState.Taken"/> only then.</summary>
     public bool WantsReport { get; init; }
 
     /// <summary>With the id 0: the sender has given up, and no other transfer should begin yet.</summary>

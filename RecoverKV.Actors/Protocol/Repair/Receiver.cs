@@ -59,8 +59,7 @@ internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, lo
     /// <summary>It has asked for the part after a cursor, or with null for the first one or for entries.</summary>
     public void Asked(StateCursor? after) => (_repeats, _after) = (after?.IsAt(_after) == true, after);
 
-    /// <summary>It was sent bytes. A node of 0.6.0 reports nothing, so they count as taken unless it repeats
-    /// itself.</summary>
+    /// <summary>It was sent bytes. Until its first report, they count as taken unless it repeats itself.</summary>
     public void Sent(TimeSpan at, long bytes)
     {
         if (_reported is null && !_repeats) Took(at, bytes);

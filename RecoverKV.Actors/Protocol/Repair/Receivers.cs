@@ -37,7 +37,6 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     // The share of their speed that the WriteBrake leaves the writers.
     private const double Braked = 0.6;
 
-    // A sequencer of 0.6.0 obeys any rate.
     private const long MinWriteRate = 32 * 1024;
 
     private readonly Dictionary<NodeId, Receiver> _all = [];

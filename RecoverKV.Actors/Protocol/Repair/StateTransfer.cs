@@ -15,7 +15,7 @@ internal sealed class StateTransfer(
     Isolation isolation, FetchTracker fetches)
 {
     /// <summary>A <see cref="StatePage"/> with this id asks whether a transfer has ended, and a
-    /// <see cref="FetchState"/> replies that it has. A node of 0.5.0 ignores the question.</summary>
+    /// <see cref="FetchState"/> replies that it has.</summary>
     public const long EndId = 0;
 
     /// <summary>After this many fetch timeouts without a part, the sender counts as gone. It may restart
@@ -136,7 +136,7 @@ internal sealed class StateTransfer(
         var reply = new FetchState(log.Promised.Epoch, EndId, Uid.Zero, null);
         if (_transfer is { } transfer ? transfer.Donor != from : hasCaughtUp || context.Now < _notBefore)
             context.Send(from, reply);
-        else if (query.WantsReport) context.Send(from, reply with { Taken = fetches.Taken });
+        else context.Send(from, reply with { Taken = fetches.Taken });
     }
 
     /// <summary>The host has written a part, or has failed to write or verify it.</summary>
@@ -274,7 +274,7 @@ internal sealed class StateTransfer(
         transfer.SentAt = context.Now;
         var request = new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter);
         var bytes = fetches.FlowFrom(transfer.Donor).RequestBytes;
-        context.Send(transfer.Donor, request with { TakesRows = true, More = parts - 1, MaxBytes = bytes });
+        context.Send(transfer.Donor, request with { More = parts - 1, MaxBytes = bytes });
     }
 
     private void Advance(Transfer transfer)

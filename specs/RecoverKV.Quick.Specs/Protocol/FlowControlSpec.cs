@@ -81,7 +81,7 @@ public sealed class FlowControlSpec
         replica.Wait(500).Nothing();
         replica.Receive(1, new Compacted(E(1), 1, U(7)));
         replica.Receive(2, new Compacted(E(1), 2, U(7)))
-            .Exactly(To(1, new FetchState(E(1), 3, U(7), null) { TakesRows = true, MaxBytes = Small }));
+            .Exactly(To(1, new FetchState(E(1), 3, U(7), null) { MaxBytes = Small }));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class FlowControlSpec
         Assert.DoesNotContain(kit.Wait(5000), Sends<Append>);
         Script.Forbid("a second copy on a slow link", ResendsWithin(5000, isReceiving: true));
         Assert.True(ResendsWithin(100, isReceiving: false));
-        // A node of 0.6.0 never reports that it is receiving, and the link may be slower still.
+        // The link may be slower still.
         Assert.False(ResendsWithin(2000, isReceiving: false));
         Assert.True(ResendsWithin(300, isReceiving: false));
     }

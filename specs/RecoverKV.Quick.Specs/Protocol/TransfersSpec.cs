@@ -28,7 +28,7 @@ public sealed class TransfersSpec
     }
 
     private static Effect Asks(int node, long id, StateCursor? after, long at = 7, int more = 3) =>
-        To(node, new FetchState(E(1), id, U(at), after) { TakesRows = true, More = more });
+        To(node, new FetchState(E(1), id, U(at), after) { More = more });
 
     private static StateCursor At(string key) => new(StateKind.Keys, System.Text.Encoding.UTF8.GetBytes(key));
 
@@ -107,7 +107,7 @@ public sealed class TransfersSpec
     public void R10_a_transfer_has_ended_for_an_earlier_sender_and_after_a_failure()
     {
         var (kit, query, ended) = (Begun(), new StatePage(E(1), 0, null), new FetchState(E(1), 0, Uid.Zero, null));
-        kit.Receive(1, query).Nothing();
+        kit.Receive(1, query).Exactly(To(1, ended with { Taken = 0 }));
         kit.Receive(2, query).Exactly(To(2, ended));
         kit.Receive(1, Page(3, At("a")));
         Take(kit, isWritten: false);
@@ -149,9 +149,10 @@ public sealed class TransfersSpec
     public void R10_an_installed_state_still_needs_its_sender_and_another_transfer_is_a_warning()
     {
         var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), before: core => core.StateInstalled());
-        kit.Receive(1, new StatePage(E(1), 0, null)).Nothing();
+        var report = To(1, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 0 });
+        kit.Receive(1, new StatePage(E(1), 0, null)).Exactly(report);
         kit.Receive(1, Beat(1, kit.Now, 9));
-        kit.Receive(1, new StatePage(E(1), 0, null)).Nothing();
+        kit.Receive(1, new StatePage(E(1), 0, null)).Exactly(report);
         kit.Receive(1, new Compacted(E(1), 1, U(7)));
 
         var warning = Assert.Single(kit.Receive(2, new Compacted(E(1), 2, U(7))).OfType<Effect.Warning>());

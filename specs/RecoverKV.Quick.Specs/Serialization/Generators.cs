@@ -214,7 +214,6 @@ internal static class Generators
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
             PeerMessage (e, i, u, c) => new FetchState(e, i, u, c)
             {
-                TakesRows = i % 2 == 0,
                 More = (int)(i % 5),
                 MaxBytes = (int)(i % 1000),
                 Taken = i % 3 == 0 ? null : i & 7,

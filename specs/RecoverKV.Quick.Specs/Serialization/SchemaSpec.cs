@@ -233,7 +233,6 @@ public class SchemaSpec
                     Id = m.Id,
                     At = m.At.Value,
                     After = m.After is { } after ? ToSchema(after) : null,
-                    TakesRows = m.TakesRows,
                     More = m.More,
                     MaxBytes = m.MaxBytes,
                     Taken = m.Taken + 1 ?? 0,
