@@ -7,7 +7,7 @@ namespace RecoverKV.Client.Connection;
 internal sealed class LoginProbe(LoginRequest? login) : ILogin
 {
     /// <summary>The outcome. It is <see cref="LoginStatus.NeedsTls"/> if the node accepts no passwords on the
-    /// connection, even while authentication is disabled; a node of 0.2.0 does not say so then.</summary>
+    /// connection, even while authentication is disabled.</summary>
     public LoginStatus Status { get; private set; } = LoginStatus.NotEnabled;
 
     public bool MayRetry => false;

@@ -279,7 +279,7 @@ internal sealed class ClusterMap
         var route = known is null ? null : Array.Find(known.All, n => n.Node == address.Node);
         if (route is null || route.Host != address.Host || route.Port != address.Port)
             route = new NodeRoute(address.Node, address.Host, address.Port);
-        // Zones come from the pool, so a node that has just started, or one of 0.2.0, does not give them.
+        // Zones come from the pool, so a node that has just started does not give them.
         if (address.Zone.Length > 0) route.Zone = address.Zone;
         return route;
     }

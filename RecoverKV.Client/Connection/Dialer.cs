@@ -100,7 +100,6 @@ internal static class Dialer
             { Version: HandshakeRequest.Version } => decoded.Space == request.Space
                 ? null
                 : "the node runs a release without key spaces; upgrade all nodes first",
-            { Refusal: HandshakeResponse.OlderRelease } => HandshakeResponse.OlderRelease,
             // Other protocols' bytes can decode as a refusal by accident, but a node always gives a reason in words.
             { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
             _ => NotANode,

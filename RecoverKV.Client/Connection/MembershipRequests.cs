@@ -10,12 +10,8 @@ internal sealed class MembershipRequests(
     private readonly long _end = clock() + (long)deadline.TotalMilliseconds;
 
     /// <summary>The view of the sequencer.</summary>
-    internal async Task<ClusterView> ListAsync(CancellationToken cancellation)
-    {
-        var reply = await SendAsync(new(0, MembershipAction.List), cancellation).ConfigureAwait(false);
-        // Under a sequencer of an older release the nodes are the configured ones, which every view lists.
-        return reply.Status == MembershipStatus.NeedsUpgrade ? map.Table!.View : ViewOf(reply);
-    }
+    internal async Task<ClusterView> ListAsync(CancellationToken cancellation) =>
+        ViewOf(await SendAsync(new(0, MembershipAction.List), cancellation).ConfigureAwait(false));
 
     /// <summary>Makes a change against a version, by default the current one, and returns the view after it.</summary>
     /// <exception cref="MembershipException">The cluster refused it.</exception>
@@ -46,7 +42,9 @@ internal sealed class MembershipRequests(
             }
 
             if (request.Cluster == Guid.Empty) request = request with { Cluster = table.View.Cluster };
-            var reply = await AskAsync(attempts, node, request, cancellation).ConfigureAwait(false);
+            var reply = await attempts
+                .AskAsync<MembershipReply>(node, id => request with { Id = id }, _end, cancellation)
+                .ConfigureAwait(false);
             if (reply is { Error: not AccessError.None })
                 throw mayHaveBegun && request.Action != MembershipAction.List
                     ? new OutcomeUnknownException($"The change may take effect; its retry was refused: {reply.Reason}")
@@ -70,23 +68,4 @@ internal sealed class MembershipRequests(
 
     private ClusterView ViewOf(MembershipReply reply) =>
         reply.Status == MembershipStatus.Done ? reply.View ?? map.Table!.View : throw MembershipException.Of(reply);
-
-    private async Task<MembershipReply?> AskAsync(
-        Attempts attempts, NodeRoute node, MembershipRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return await attempts.AskAsync<MembershipReply>(node, id => request with { Id = id }, _end, cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (NotDoneException e) when (e.IsUnsupported)
-        {
-            var lack = request.Action is MembershipAction.AddObserver or MembershipAction.Promote
-                ? "does not support observers"
-                : "cannot change the membership";
-            return new MembershipReply(
-                0, MembershipStatus.NeedsUpgrade,
-                $"node {node.Node} runs a release that {lack}; upgrade all nodes first");
-        }
-    }
 }

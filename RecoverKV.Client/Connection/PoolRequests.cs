@@ -57,6 +57,7 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
         }
         catch (NotDoneException e) when (e.IsUnsupported)
         {
+            // A node that is embedded without the server has no pool.
             var text = $"node {node.Node} does not support key spaces; upgrade all nodes first";
             return new PoolResult(PoolStatus.Refused, text) { Error = SpaceError.NeedsUpgrade };
         }

@@ -9,7 +9,7 @@ internal sealed record NodeFigures
     /// <summary>The most that they may take.</summary>
     public long MemoryQuota { get; init; }
 
-    /// <summary>The node's memory account; null from a key space, or a node of 0.6.0.</summary>
+    /// <summary>The node's memory account; null from a key space.</summary>
     public MemoryFigures? Memory { get; init; }
 
     /// <summary>The size of the data directory.</summary>
@@ -72,7 +72,7 @@ internal sealed record NodeFigures
     /// <summary>Whether it takes no read leases.</summary>
     public bool ReadsByMajority { get; init; }
 
-    /// <summary>Whether it knows of a sequencer that commits writes; null from a node of 0.4.0.</summary>
+    /// <summary>Whether it knows of a sequencer that commits writes.</summary>
     public bool? TakesWrites { get; init; }
 
     /// <summary>Its round trip to a majority in milliseconds, if that lengthens its timeouts; otherwise 0.</summary>
@@ -84,7 +84,7 @@ internal sealed record NodeFigures
     /// <summary>The uid of that checkpoint.</summary>
     public long CheckpointUid { get; init; }
 
-    /// <summary>Null from a node of 0.6.0.</summary>
+    /// <summary>How far back its key history reaches.</summary>
     public HistoryFigures? History { get; init; }
 
     /// <summary>How much of a peer's state the node has copied, from 0 to 1; null if it copies none.</summary>
@@ -188,7 +188,7 @@ internal enum OutsideReason
 /// <param name="IsObserver">Whether it is a learner that serves clients and is not promoted.</param>
 internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag, bool IsObserver = false);
 
-/// <summary>A node of the pool, as gossip describes it. Nodes of older releases are not in the pool.</summary>
+/// <summary>A node of the pool, as gossip describes it.</summary>
 /// <param name="Node">Its id.</param>
 /// <param name="Address">Its address, as "host:port".</param>
 /// <param name="Zone">Its zone; empty if it has none.</param>

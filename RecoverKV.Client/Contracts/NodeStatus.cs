@@ -56,7 +56,7 @@ public sealed record NodeStatus(
 
     private readonly Uncompared _figures;
 
-    /// <summary>The node's measurements; null from a replica that is out of service, and from older releases.</summary>
+    /// <summary>The node's measurements; null from a replica that is out of service.</summary>
     internal NodeFigures? Figures
     {
         get => _figures.Value;

@@ -127,7 +127,6 @@ internal sealed class HistoryReader(Func<ScanRequest, CancellationToken, Task<Sc
         KeyRange range, HistoryQuery query, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        // A node of 0.5.0 ignores the query, and returns one key.
         var request = new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: range, History: query);
         var reply = await read(request, cancellation).ConfigureAwait(false);
         var page = reply.History!;

@@ -13,6 +13,6 @@ internal readonly record struct UndoRoom(long Bytes, long KeepSeconds)
     /// <see cref="Bytes"/>, so that they are about to leave the history.</summary>
     public bool IsOutgrown { get; init; }
 
-    /// <summary>By how much the data may grow before writes are refused; null from a node of 0.6.0.</summary>
+    /// <summary>By how much the data may grow before writes are refused; null if that is unknown.</summary>
     public long? FreeBytes { get; init; }
 }

@@ -60,7 +60,7 @@ internal sealed record HandshakeRequest(
     {
         var writer = new WireWriter();
         writer.String(1, Protocol);
-        // Older releases log a warning for an unknown role, but not for a client that disconnects at once.
+        // 0.7.0 reads the later roles only from field 10.
         writer.Int(2, (int)(AsksIdentity ? Role.Client : Role));
         writer.Int(3, Oldest);
         writer.Int(4, Newest);
@@ -112,13 +112,6 @@ internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
     ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "", int Release = 0)
 {
-    /// <summary>The refusal that is reported for a node whose release predates this handshake.</summary>
-    internal const string OlderRelease =
-        "the node speaks the protocol of an older release; upgrade the nodes (see docs/operate/upgrading.md)";
-
-    // Such a node expects Akka.Remote's handshake, and answers anything else with Akka's DISASSOCIATE instruction.
-    private static ReadOnlySpan<byte> Disassociate => [0x12, 0x02, 0x08, 0x02];
-
     internal byte[] Encode()
     {
         var writer = new WireWriter();
@@ -137,7 +130,6 @@ internal sealed record HandshakeResponse(
     /// <summary>Returns null if the frame is not a valid handshake response.</summary>
     internal static HandshakeResponse? Decode(byte[] frame)
     {
-        if (Disassociate.SequenceEqual(frame)) return new HandshakeResponse(0, OlderRelease);
         try
         {
             var m = new WireMessage(frame);

@@ -13,10 +13,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     /// <summary>The milliseconds allowed for the first attempt at a page.</summary>
     private const int FirstTimeout = 1000;
 
-    // The nodes that have ignored a query of the history.
-    private NodeRoute[] _outdated = [];
     private NodeRoute? _node;
-    private Key? _last;
 
     /// <summary>The node that has sent the last page.</summary>
     internal string? Node => _node?.Node;
@@ -53,7 +50,6 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
         while (true)
         {
             if (map.Replaced is { } why) throw new NotDoneException($"The {what} failed: {why}");
-            if (clock() >= end && _outdated.Length > 0) throw Outdated(" No other node responded in time.");
             if (clock() >= end)
                 throw new NotDoneException(
                     $"The {what} failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
@@ -66,10 +62,8 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
             switch (page?.Status)
             {
                 case ReadStatus.Done when request.History is not null && page.History is null:
-                    (_outdated, _node) = ([.. _outdated, node], null);
-                    continue;
+                    throw new NotDoneException($"The {what} failed: node {node.Node} must be upgraded.");
                 case ReadStatus.Done:
-                    Check(page, request);
                     return page;
                 case ReadStatus.Invalid when page.Error != AccessError.None:
                     throw map.Refusal(page.Error, $"The {what} failed", page.Text);
@@ -77,7 +71,9 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                     throw new InvalidRequestException(
                         $"Node {node.Node} refused the {what}: {page.Text ?? "the request exceeds a limit"}.");
                 case ReadStatus.CursorLost:
-                    throw NotDone($"node {node.Node} cannot continue from another node's cursor");
+                    throw new NotDoneException(
+                        $"The scan failed: node {node.Node} cannot continue from another node's cursor; "
+                        + "restart the scan.");
                 case ReadStatus.Compacted:
                     throw new CompactedException(
                         $"The scan failed: the revision has been compacted; the oldest available is {page.Revision}.",
@@ -96,39 +92,6 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
         }
     }
 
-    private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null)
-    {
-        var node = only is null ? map.PickReader(consistency, last) : map.NamedReader(only);
-        if (!_outdated.Contains(node)) return node;
-        return map.Table!.Called.Except(_outdated).Shuffle().MaxBy(other => other.AnswersReads(clock()))
-            ?? throw Outdated("");
-    }
-
-    private NotDoneException Outdated(string detail)
-    {
-        var nodes = string.Join(", ", _outdated.Select(node => node.Node).Order(StringComparer.Ordinal));
-        return new($"Reading the key history needs a node newer than 0.5.0; upgrade {nodes}.{detail}")
-        {
-            IsUnsupported = true,
-        };
-    }
-
-    // An older build leaves out what it does not know of a request.
-    private void Check(ScanReply page, ScanRequest request)
-    {
-        if (request.Query is not null && page.Revision == 0)
-            throw NotDone("a node does not support revisions and must be upgraded");
-        foreach (var item in page.Items)
-        {
-            if (!request.Range.Contains(item.Key)
-                || _last is { } last && (request.Reverse ? item.Key >= last : item.Key <= last))
-                throw NotDone("a node does not support ranges and must be upgraded");
-            _last = item.Key;
-        }
-
-        // The page itself is not kept for it.
-        _last = _last?.Detach();
-    }
-
-    private static NotDoneException NotDone(string why) => new($"The scan failed: {why}; restart the scan.");
+    private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null) =>
+        only is null ? map.PickReader(consistency, last) : map.NamedReader(only);
 }

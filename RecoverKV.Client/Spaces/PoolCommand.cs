@@ -151,7 +151,7 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 
     public IReadOnlyList<PoolNodeInfo>? Nodes { get; init; }
 
-    /// <summary>For a list; null from a sequencer of 0.5.0.</summary>
+    /// <summary>For a list.</summary>
     public IReadOnlyList<PoolFault>? Faults { get; init; }
 
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
@@ -160,7 +160,7 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 
     public StorePlan? Plan { get; init; }
 
-    /// <summary>For an update, the nodes that the space is to have; null from a sequencer of 0.5.0.</summary>
+    /// <summary>For an update, the nodes that the space is to have.</summary>
     public IReadOnlyList<string>? Target { get; init; }
 
     /// <summary>The stores that an undo can bring back: for a list all, and otherwise the one that the command has

@@ -40,12 +40,7 @@ public sealed class SpaceInfo
 
     /// <summary>Whether a replica with data has responded. Otherwise its figures and
     /// <see cref="IsAuthEnabled"/> are unknown.</summary>
-    public bool HasFigures
-    {
-        // A node of 0.3.0 sends only the figures.
-        get => field || Revision > 0;
-        init;
-    }
+    public bool HasFigures { get; init; }
 
     /// <summary>How much of its quota it uses.</summary>
     public long UsedBytes { get; init; }

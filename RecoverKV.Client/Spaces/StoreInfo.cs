@@ -57,6 +57,6 @@ internal sealed record StoreInfo(string Name, Guid Id, StoreState State, string[
 /// <param name="KeptUntil">When the data of the removed store would go; null for at once.</param>
 internal sealed record StorePlan(StoreInfo? Removed, StoreInfo? Source, DateTimeOffset? KeptUntil)
 {
-    /// <summary>The kept stores that may give way, each with the nodes concerned. Null from 0.5.0.</summary>
+    /// <summary>The kept stores that may give way, each with the nodes concerned.</summary>
     public IReadOnlyList<StoreInfo>? Evicted { get; init; }
 }

@@ -14,8 +14,7 @@ internal static class ClientCodec
     /// <summary>The longest manifest that is read.</summary>
     private const int MaxManifestLength = 16;
 
-    // A node of 0.2.0 reports an unknown manifest as unsupported, but takes an unknown action as malformed. So
-    // membership requests about observers have their own manifest.
+    // Membership requests about observers have their own manifest.
     private const string ObserverRequest = "MO";
 
     private static readonly Format[] Formats =

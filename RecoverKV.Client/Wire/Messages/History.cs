@@ -27,7 +27,7 @@ internal sealed record HistoryQuery(
     HistoryQuestion Question, long After = 0, long UpTo = 0, int Limit = 0, bool KeysOnly = false, long Time = 0)
 {
     /// <summary>Whether the user also needs the permission to write the whole range. For
-    /// <see cref="HistoryQuestion.Window"/>, that is then the only one needed. A node of 0.6.0 ignores it.</summary>
+    /// <see cref="HistoryQuestion.Window"/>, that is then the only one needed.</summary>
     public bool AsWriter { get; init; }
 }
 
@@ -62,7 +62,6 @@ internal sealed record HistoryPage
     /// <summary>The highest revision that can have been current at the time.</summary>
     public long Latest { get; init; }
 
-    /// <summary>A node of 0.6.0 sends it only for <see cref="HistoryQuestion.Window"/>.</summary>
     public UndoRoom Room { get; init; }
 
     /// <inheritdoc cref="HistoryResult.CompactedRevision"/>

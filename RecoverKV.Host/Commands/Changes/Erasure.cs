@@ -27,11 +27,8 @@ internal static class Erasure
         }
         catch (RecoverKvException e)
         {
-            var cause = e is SpaceException { Reason: SpaceError.NeedsUpgrade }
-                ? "the sequencer runs an older release"
-                : e.Message.TrimEnd('.');
             var places = string.Join(", ", store.Nodes.Append("any archive"));
-            return [$"not checked for copies of {store.Name}: {places} ({cause})"];
+            return [$"not checked for copies of {store.Name}: {places} ({e.Message.TrimEnd('.')})"];
         }
     }
 }

@@ -10,7 +10,7 @@ using RecoverKV.Host.Commands.Spaces;
 namespace RecoverKV.Host.Commands.Changes;
 
 /// <summary>Applies a membership change to a local copy of the view, with the code that the sequencer uses. The request
-/// is never sent, because a node of 0.5.0 would ignore a flag in it and make the change.</summary>
+/// is never sent, because it has no flag for a dry run.</summary>
 internal static class MemberDryRun
 {
     public static async Task<int> RunAsync(

@@ -39,20 +39,12 @@ internal sealed record PoolChange(PoolCommand.OnSpace Command, StorePlan Plan, I
     public static async Task<PoolChange> PlanAsync(
         RecoverKvClient client, PoolCommand.OnSpace command, CancellationToken cancellation, Guid listed = default)
     {
-        try
-        {
-            var result = await client.PlanAsync(
-                listed == Guid.Empty ? command : command with { Store = $"{listed}" }, cancellation);
-            var plan = result.Plan!;
-            var pinned = command with { Store = (plan.Source ?? plan.Removed)?.Id.ToString() };
-            if (pinned is PoolCommand.Undo undo) pinned = undo with { Displaces = plan.Removed?.Id ?? Guid.Empty };
-            return await new PoolChange(pinned, plan, result.Warnings ?? []).ForecastCopiesAsync(client, cancellation);
-        }
-        catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
-        {
-            throw new CommandFailedException(
-                $"{Failures.Describe(e).TrimEnd('.')}; upgrade the nodes to 0.5.0, or use their own program");
-        }
+        var result = await client.PlanAsync(
+            listed == Guid.Empty ? command : command with { Store = $"{listed}" }, cancellation);
+        var plan = result.Plan!;
+        var pinned = command with { Store = (plan.Source ?? plan.Removed)?.Id.ToString() };
+        if (pinned is PoolCommand.Undo undo) pinned = undo with { Displaces = plan.Removed?.Id ?? Guid.Empty };
+        return await new PoolChange(pinned, plan, result.Warnings ?? []).ForecastCopiesAsync(client, cancellation);
     }
 
     /// <summary>Shows the summary and sends the command. Returns null for a dry run.</summary>

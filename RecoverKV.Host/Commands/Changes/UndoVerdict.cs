@@ -35,8 +35,7 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
             var from = isPlan ? last : edit.First - 1;
             var query = new HistoryQuery(HistoryQuestion.Changes, from, last, PageKeys, KeysOnly: true);
             var (page, _) = await client.History.AskAsync(range, query with { AsWriter = true }, cancellation);
-            // A node of 0.6.0 sends it only with the window.
-            var room = page.Room != default ? page.Room : (await client.History.WindowAsync(range, cancellation)).Room;
+            var room = page.Room;
             if (isPlan ? edit.Size.HistoryBytes > room.Bytes : room.IsOutgrown || from < page.OldestRevision)
                 return new("the key history has no space for this change, so `revert` would need an archive");
             var isNamed = !edit.IsPrefix;
@@ -54,10 +53,6 @@ internal sealed record UndoVerdict(string? Obstacle, DateTimeOffset? Until = nul
         catch (PermissionDeniedException)
         {
             return denied;
-        }
-        catch (NotDoneException e) when (e.IsUnsupported)
-        {
-            return new("the nodes run a release without `revert`");
         }
     }
 

@@ -6,20 +6,12 @@ namespace RecoverKV.Host.Commands.Changes;
 /// <summary>The verdicts of a dry run on permissions and on space. They use no uid.</summary>
 internal static class WriteCheck
 {
-    /// <summary>Returns by how much the data may grow. Nodes up to 0.6.0 return null, and check no write
-    /// permission.</summary>
+    /// <summary>Returns by how much the data may grow.</summary>
     /// <exception cref="PermissionDeniedException">The user may not write the whole range.</exception>
     public static async Task<long?> RequireAsync(RecoverKvClient client, KeyRange range, CancellationToken cancellation)
     {
-        try
-        {
-            var query = new HistoryQuery(HistoryQuestion.Window, After: long.MaxValue) { AsWriter = true };
-            return (await client.History.AskAsync(range, query, cancellation)).Page.Room.FreeBytes;
-        }
-        catch (NotDoneException e) when (e.IsUnsupported)
-        {
-            return null;
-        }
+        var query = new HistoryQuery(HistoryQuestion.Window, After: long.MaxValue) { AsWriter = true };
+        return (await client.History.AskAsync(range, query, cancellation)).Page.Room.FreeBytes;
     }
 
     /// <summary>Runs a call that a command can do without. Returns null if the cluster does not respond soon.</summary>

@@ -35,19 +35,10 @@ internal static class CompactCommand
     private static async Task CheckAsync(RecoverKvClient client, long at, CancellationToken cancellation)
     {
         await AccessDryRun.RequireRootAsync(client, "compact the key history", cancellation);
-        try
-        {
-            var (_, _, newest, oldest, _) = await client.History.WindowAsync(KeyRange.All, cancellation);
-            if (at > newest)
-                throw new RevisionUnknownException($"Revision {at} does not exist yet; the newest is {newest}.");
-            if (at <= oldest && oldest > 1)
-                throw new CompactedException($"The key history is already compacted up to revision {oldest}.", oldest);
-        }
-        catch (NotDoneException e) when (e.IsUnsupported)
-        {
-            // A node of 0.5.0 has no such files, so a read at the revision fails in the same cases.
-            var query = new RangeQuery { Range = KeyRange.All, Revision = at, CountOnly = true };
-            await client.RangeAsync(query, ReadConsistency.Linearizable, cancellation);
-        }
+        var (_, _, newest, oldest, _) = await client.History.WindowAsync(KeyRange.All, cancellation);
+        if (at > newest)
+            throw new RevisionUnknownException($"Revision {at} does not exist yet; the newest is {newest}.");
+        if (at <= oldest && oldest > 1)
+            throw new CompactedException($"The key history is already compacted up to revision {oldest}.", oldest);
     }
 }

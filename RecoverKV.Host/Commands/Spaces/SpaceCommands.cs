@@ -110,7 +110,7 @@ internal static class SpaceCommands
         {
             var plan = await client.PlanAsync(update, end);
             var before = string.Join(", ", plan.Spaces![0].Replicas.Select(replica => replica.Node));
-            var after = string.Join(", ", plan.Target ?? ["unknown (the sequencer runs an older release)"]);
+            var after = string.Join(", ", plan.Target ?? [before]);
             new ChangeSummary("set", update.Space, null)
             {
                 Details = [("nodes", $"{before} -> {after}")],

@@ -6,28 +6,19 @@ namespace RecoverKV.Specs.Client;
 public sealed class HistoryCallsSpec
 {
     [Fact]
-    public async Task Older_nodes_are_passed_over_and_named_if_there_is_no_other()
+    public async Task A_node_that_ignores_the_query_is_named()
     {
-        await using var cluster = new FakeCluster(3);
+        await using var cluster = new FakeCluster();
         await using var client = await cluster.ConnectAsync();
-        await client.PutAsync("k", "v");
-        string? upgraded = null;
-        cluster.Intercept = (node, message, reply) =>
+        cluster.Intercept = (_, message, reply) =>
         {
-            if (node.Id == upgraded || message is not ScanRequest scan) return false;
-            reply(cluster.Scan(scan with { History = null }));
-            return true;
+            if (message is ScanRequest scan) reply(cluster.Scan(scan with { History = null }));
+            return message is ScanRequest;
         };
 
         var refusal = await Assert.ThrowsAsync<NotDoneException>(() => client.GetHistoryAsync(new()));
 
-        Assert.Equal("Reading the key history needs a node newer than 0.5.0; upgrade n1, n2, n3.", refusal.Message);
-        foreach (var node in cluster.Nodes)
-        {
-            upgraded = node.Id;
-            Assert.Equal(2, Assert.Single((await client.GetHistoryAsync(new())).Entries).Revision);
-            Assert.Equal("v", (await client.GetChangesAsync(KeyRange.All, 2).SingleAsync()).After!.Text);
-        }
+        Assert.EndsWith("node n1 must be upgraded.", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -122,21 +122,4 @@ public sealed class RangeSpec
         Assert.Equal(5000, (await client.RangeAsync(new RangeQuery())).Count);
         Assert.Equal(4, lagged);
     }
-
-    [Fact]
-    public async Task A_node_that_knows_no_revisions_is_not_believed()
-    {
-        await using var cluster = new FakeCluster();
-        await using var client = await cluster.ConnectAsync();
-        cluster.Intercept = (_, message, reply) =>
-        {
-            if (message is not ScanRequest request) return false;
-            reply(new ScanReply(request.Id, ReadStatus.Done, [], default));
-            return true;
-        };
-
-        var e = await Assert.ThrowsAsync<NotDoneException>(() => client.RangeAsync(new RangeQuery()));
-
-        Assert.Contains("does not support revisions", e.Message, StringComparison.Ordinal);
-    }
 }

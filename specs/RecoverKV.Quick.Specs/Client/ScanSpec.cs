@@ -151,27 +151,6 @@ public sealed class ScanSpec
         Assert.EndsWith("restart the scan.", e.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_node_that_knows_no_ranges_is_not_believed()
-    {
-        await using var cluster = new FakeCluster();
-        await using var client = await cluster.ConnectAsync();
-        cluster.Intercept = (_, message, reply) =>
-        {
-            if (message is not ScanRequest request) return false;
-            reply(new ScanReply(
-                request.Id, ReadStatus.Done,
-                [new ScanItem("b", new Version(default, 2)), new ScanItem("a", new Version(default, 3))], default));
-            return true;
-        };
-
-        foreach (var options in new[] { new ScanOptions(), new ScanOptions { Range = KeyRange.Prefix("a") } })
-        {
-            var e = await Assert.ThrowsAsync<NotDoneException>(() => AllAsync(client, options));
-            Assert.Contains("a node does not support ranges", e.Message, StringComparison.Ordinal);
-        }
-    }
-
     private static async Task<List<ScanItem>> AllAsync(RecoverKvClient client, ScanOptions? options = null)
     {
         var items = new List<ScanItem>();

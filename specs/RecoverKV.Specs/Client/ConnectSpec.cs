@@ -78,16 +78,6 @@ public sealed class ConnectSpec
         Assert.InRange(cluster.Nodes[0].Connections, 1, 2);
     }
 
-    [Fact]
-    public async Task A_node_of_release_0_1_0_is_recognized()
-    {
-        // What such a node sends in response to this client's handshake, before it closes the connection.
-        var reason = await ReasonAsync(Convert.FromHexString("0400000012020802"), Short);
-
-        Assert.Equal(
-            "the node speaks the protocol of an older release; upgrade the nodes (see docs/operate/upgrading.md).", reason);
-    }
-
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")]
     [InlineData("SSH-2.0-server\r\n")]

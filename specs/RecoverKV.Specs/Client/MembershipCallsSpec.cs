@@ -41,26 +41,12 @@ public sealed class MembershipCallsSpec
         Assert.Equal(new ClusterMember("n3", cluster.ContactPoints[2], true, false, false), after.Members[^1]);
     }
 
-    [Fact]
-    public async Task A_sequencer_that_knows_only_the_manifest_MQ_needs_an_upgrade_for_observers()
-    {
-        await using var cluster = Scripted((_, _) => MembershipStatus.Done);
-        var known = cluster.Intercept!;
-        cluster.Intercept = (node, message, reply) =>
-        {
-            if (message is not MembershipRequest || ClientCodec.ManifestOf(message) == "MQ")
-                return known(node, message, reply);
-            reply(new Unsupported(ClientCodec.ManifestOf(message)));
-            return true;
-        };
-        await using var client = await cluster.ConnectAsync();
-
-        var add = await Assert.ThrowsAsync<MembershipException>(() => client.AddObserverAsync("n4", "127.0.0.1:1"));
-        var promote = await Assert.ThrowsAsync<MembershipException>(() => client.PromoteObserverAsync("n3"));
-
-        Assert.Equal((MembershipError.NeedsUpgrade, MembershipError.NeedsUpgrade), (add.Reason, promote.Reason));
-        Assert.Contains("node n1 runs a release that does not support observers", add.Message);
-    }
+    [Theory]
+    [InlineData(MembershipAction.List, "MQ")]
+    [InlineData(MembershipAction.AddObserver, "MO")]
+    [InlineData(MembershipAction.Promote, "MO")]
+    public void Requests_about_observers_have_their_own_manifest(object action, string manifest) =>
+        Assert.Equal(manifest, ClientCodec.ManifestOf(new MembershipRequest(1, (MembershipAction)action)));
 
     [Fact]
     public async Task A_refusal_has_a_reason_code_and_the_expected_version_is_the_callers()
@@ -88,23 +74,5 @@ public sealed class MembershipCallsSpec
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => pending);
         Assert.Contains("no sequencer", (await Assert.ThrowsAsync<NotDoneException>(() => unsent)).Message);
-    }
-
-    [Fact]
-    public async Task An_older_sequencer_still_has_a_list_and_is_named_when_it_refuses_a_change()
-    {
-        await using var cluster = new FakeCluster(2);
-        cluster.Intercept = (_, message, reply) =>
-        {
-            if (message is MembershipRequest) reply(new Unsupported(ClientCodec.ManifestOf(message)));
-            return message is MembershipRequest;
-        };
-        await using var client = await cluster.ConnectAsync();
-
-        var refusal = await Assert.ThrowsAsync<MembershipException>(() => client.RemoveMemberAsync("n2"));
-
-        Assert.Equal(MembershipError.NeedsUpgrade, refusal.Reason);
-        Assert.Contains("node n1 runs a release that cannot change the membership", refusal.Message);
-        Assert.Equal(["n1", "n2"], (await client.ListMembersAsync()).Members.Select(m => m.Name));
     }
 }
