@@ -83,14 +83,10 @@ internal sealed record Health(HealthLevel Level, IReadOnlyList<string> Reasons)
     {
         var surveyed = list?.Faults ?? overview.PoolFaults;
         if (surveyed is null && overview.Nodes.Any(node => node.Figures is { HasSpaces: true }))
-            yield return Unchecked(list is null
-                ? "the other key spaces, because no node has a recent survey of the pool"
-                : "whether spaces or nodes are full, which an older release does not report");
+            yield return Unchecked("the other key spaces, because no node has a recent survey of the pool");
         var faults = surveyed ?? overview.Pool
-            .Where(node => !node.IsReachable && overview.RoleOf(node) == "spare").Select(node => node.Node)
-            .Union((list?.Nodes ?? []).Where(node => node.Problem is not null).Select(node => node.Name))
-            .Select(node => new PoolFault(PoolFaultKind.NodeDown, node))
-            .Concat((list?.Spaces ?? []).SelectMany(SurveyFaults.OfSpace));
+            .Where(node => !node.IsReachable && overview.RoleOf(node) == "spare")
+            .Select(node => new PoolFault(PoolFaultKind.NodeDown, node.Node));
         foreach (var kind in faults.GroupBy(fault => fault.Kind).OrderBy(kind => kind.Key))
         {
             var shown = kind.Where((fault, i) => fault.IsOfNode || i < MaxSpacesOfKind).Select(Describe).ToList();

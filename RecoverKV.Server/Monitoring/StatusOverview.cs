@@ -29,8 +29,8 @@ internal sealed class StatusOverview
     /// <summary>R12: the cluster that most of the nodes belong to; empty if there is none.</summary>
     public Guid Cluster { get; }
 
-    /// <summary>Whether the cluster commits writes. The other nodes speak for a sequencer that did not respond. Those
-    /// of 0.4.0 say only whether they serve reads.</summary>
+    /// <summary>Whether the cluster commits writes. The other nodes speak for a sequencer that did not respond.
+    /// </summary>
     public bool TakesWrites =>
         Witnesses.Max(node => node.Figures?.TakesWrites) ?? Witnesses.Any(node => node.IsServing);
 

@@ -82,8 +82,7 @@ internal abstract class CommandHandler(IPoolNode host, PoolController controller
         return store.Info with { Figures = response.Remains?.Figures };
     }
 
-    /// <summary>Before the first catalogue: a node that does not respond may run an older release, which could become
-    /// the sequencer.</summary>
+    /// <summary>Before the first catalogue, waits until all nodes respond.</summary>
     protected async Task CheckUpgradedAsync()
     {
         for (var start = host.Time.GetTimestamp(); host.Catalogue.Current.Version == 0;)

@@ -106,7 +106,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             if (Current.Version == 0 || _copy.Cluster == cluster) Store(Current.With(delta), cluster, delta);
         });
 
-    /// <summary>Rewrites the file if changes were appended, which bounds it, and lets 0.6.0 read it.</summary>
+    /// <summary>Rewrites the file if changes were appended, which bounds it.</summary>
     public Task CompactAsync() => !_hasAppended ? Task.CompletedTask : _files.RunAsync(() =>
     {
         lock (_gate)

@@ -27,7 +27,7 @@ internal abstract record NodeCall
     /// <param name="Cluster">The id of the default space.</param>
     /// <param name="Delta">The changes.</param>
     /// <param name="Adopts">Whether the operator asks the node to leave a pool that is gone.</param>
-    /// <param name="Only">The one space about which a report is needed; null for all. 0.6.0 ignores it.</param>
+    /// <param name="Only">The one space about which a report is needed; null for all.</param>
     public sealed record Sync(Guid Cluster, CatalogueDelta Delta, bool Adopts = false, Guid? Only = null) : NodeCall;
 
     /// <summary>From a node, as NAME@HOST:PORT, that no controller has called for some time.</summary>
@@ -156,7 +156,7 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
 
     public Service Service { get; init; }
 
-    /// <summary>The data and key history of the located replica; null unless it is in-sync, and from 0.5.0.</summary>
+    /// <summary>The data and key history of the located replica; null unless it is in-sync.</summary>
     public long? Memory { get; init; }
 
     public string[]? Nodes { get; init; }

@@ -36,7 +36,7 @@ internal sealed class NodeLiveness(NodeId self, RecentPeak waits, Func<long> clo
         return frame;
     }
 
-    /// <summary>Takes the answer of a peer. That of release 0.5.0 has no lateness.</summary>
+    /// <summary>Takes the answer of a peer.</summary>
     public void Heard(NodeId peer, byte[] answer)
     {
         var lateness = answer.Length > sizeof(ushort) ? BinaryPrimitives.ReadUInt16LittleEndian(answer.AsSpan(1)) : 0;

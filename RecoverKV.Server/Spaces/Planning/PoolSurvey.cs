@@ -7,8 +7,8 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <param name="Memory">For keys and values.</param>
 /// <param name="Disk">Including kept data.</param>
 /// <param name="Surplus">What it can write before kept data gives way; negative if it is short.</param>
-/// <param name="Volume">What temporary files can take of the volume; null from a node of 0.5.0.</param>
-internal sealed record Headroom(long Memory, long Disk, long Surplus = 0, long? Volume = null);
+/// <param name="Volume">What temporary files can take of the volume.</param>
+internal sealed record Headroom(long Memory, long Disk, long Surplus = 0, long Volume = long.MaxValue);
 
 /// <summary>What a node says about itself.</summary>
 /// <param name="Version">That of its catalogue.</param>

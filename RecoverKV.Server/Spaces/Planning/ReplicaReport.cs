@@ -36,13 +36,7 @@ internal sealed record ReplicaReport(Guid Space)
     public bool IsArchiveBehind { get; init; }
     public bool HasArchive { get; init; }
     public string? Problem { get; init; }
-
-    public bool IsFull
-    {
-        // A node of 0.5.0 sends only the text.
-        get => field || Problem?.StartsWith("the store is full", StringComparison.Ordinal) == true;
-        init;
-    }
+    public bool IsFull { get; init; }
 
     /// <summary>Null if it has no data.</summary>
     internal StoreFigures? Figures => Epoch > 0 ? new(Uid, Revision, Keys, UsedBytes) { FileBytes = FileBytes } : null;

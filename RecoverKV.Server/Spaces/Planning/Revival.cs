@@ -151,12 +151,8 @@ internal sealed record Revival(SpaceRecord Space, NamedStore Source, NamedStore?
             var replica = nodes.Contains(node) ? DiskForecast.ForReplica(bytes) : 0;
             var files = found.Holders.Contains(node) ? survey.DiskBytesOf(Source.Space, node) ?? 3 * bytes : 0;
             // Each holder reads a copy of its files. Nothing gives way during an undo, so there only the outcome
-            // counts. A node of 0.5.0 always makes room for two copies.
-            disk.Add(
-                node,
-                survey.Nodes.GetValueOrDefault(node)?.Report?.Free.Volume is null ? Math.Max(replica, 2 * files)
-                : Source.IsKept ? replica - (erases ? files : 0)
-                : Math.Max(replica, files));
+            // counts.
+            disk.Add(node, Source.IsKept ? replica - (erases ? files : 0) : Math.Max(replica, files));
         }
 
         disk.Retire(Source, erases);

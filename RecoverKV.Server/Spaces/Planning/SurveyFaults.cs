@@ -27,7 +27,7 @@ internal static class SurveyFaults
             .OrderByDescending(fault => fault.Kind).Take(ClientLimits.Nodes),
     ];
 
-    public static IEnumerable<PoolFault> OfSpace(SpaceInfo space)
+    private static IEnumerable<PoolFault> OfSpace(SpaceInfo space)
     {
         if (space.State == SpaceState.Creating) yield break;
         var own = space.Replicas.FirstOrDefault(replica => replica.IsSequencer)?.Problem;

@@ -24,9 +24,7 @@ public sealed class EvictionSpec
     [InlineData(6, 20, null)]
     [InlineData(5, 20, "without erasing the data of a/")]
     [InlineData(6, 19, "from a working copy")]
-    [InlineData(29, null, "without erasing the data of a/")]
-    [InlineData(30, null, null)]
-    public void An_undo_is_refused_if_it_would_evict_also_on_an_older_node(int surplus, int? volume, string? refusal)
+    public void An_undo_is_refused_if_it_would_evict(int surplus, int volume, string? refusal)
     {
         var (survey, undo) = (Survey(surplus, volume), new PoolCommand.Undo("b"));
 
@@ -58,7 +56,7 @@ public sealed class EvictionSpec
         return string.Join(' ', forecast.Evicted.Select(store => store.Name));
     }
 
-    private static PoolSurvey Survey(int surplus, int? volume)
+    private static PoolSurvey Survey(int surplus, int volume)
     {
         var live = new SpaceRecord(Guid.NewGuid(), "live", SpacePhase.Open, 64 * MiB, ["n2"]);
         var replica =

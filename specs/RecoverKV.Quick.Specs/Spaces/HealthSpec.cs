@@ -16,8 +16,7 @@ public sealed class HealthSpec
     public void One_tenant_down_one_degraded_and_one_full_are_reported_to_all_and_named_only_in_the_list()
     {
         var (down, weak, big) = (Space("one", "s"), Space("two", "a", "s"), Space("three", "a"));
-        // As a node of 0.5.0 reports it.
-        var full = Leading(big) with { Problem = "the store is full: no quota" };
+        var full = Leading(big) with { IsFull = true, Problem = "the store is full: no quota" };
         var list = List(Survey(Report with { Replicas = [Leading(weak), full], Free = new(0, 1) }, down, weak, big));
         var overview = Overview(Figures with { HasSpaces = true, PoolFaults = SurveyFaults.Anonymize(list.Faults!) });
 
@@ -71,15 +70,6 @@ public sealed class HealthSpec
             (Figures with { TakesWrites = false }, HealthLevel.Unavailable),
         ];
         Assert.Equal(cases.Select(one => one.Level), cases.Select(one => Health.Of(Overview(one.Figures)).Level));
-    }
-
-    [Fact]
-    public void The_list_of_an_older_sequencer_is_used_as_far_as_it_goes()
-    {
-        var list = List(Survey(Report, Space("one", "s"))) with { Faults = null };
-        var health = Health.Of(Overview(Figures with { HasSpaces = true }), list);
-        Assert.Equal(HealthLevel.Impaired, health.Level);
-        Assert.StartsWith("not checked", health.Reasons[^1], StringComparison.Ordinal);
     }
 
     [Fact]

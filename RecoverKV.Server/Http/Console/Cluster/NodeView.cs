@@ -4,7 +4,7 @@ using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
-/// <summary>A node as the page shows it. A DEAD node has no lag, and a node of an older release has no usage.
+/// <summary>A node as the page shows it. A DEAD node has no lag, and one without figures has no usage.
 /// <c>Mode</c> names a <see cref="NodeState"/>. <c>Serving</c> has a text if the node serves from outside the in-sync
 /// set.</summary>
 internal sealed record NodeView(
