@@ -113,6 +113,8 @@ tests:
         values: 1x70
       - series: recoverkv_learners{job="recoverkv", instance="a"}
         values: 1x70
+      - series: recoverkv_observers{job="recoverkv", instance="a"}
+        values: 0x70
       - series: up{job="recoverkv", instance="learner"}
         values: 1 0x70
       - series: recoverkv_standing{job="recoverkv", instance="learner", standing="member"}

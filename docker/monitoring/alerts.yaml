@@ -102,10 +102,10 @@ groups:
           action: Give the member a faster link, or reduce the write load until it has caught up.
           runbook: docs/operate/recovery.md#a-member-has-a-slow-link
 
-      # The learners include the observers. A node of 0.2.0 does not report the latter.
+      # The learners include the observers.
       - alert: RecoverKVLearnerNotPromoted
         expr: >-
-          max by (job) ((recoverkv_learners - recoverkv_observers or recoverkv_learners)
+          max by (job) ((recoverkv_learners - recoverkv_observers)
             and on (job, instance) recoverkv_is_sequencer == 1) > 0
         for: 1h
         labels: { severity: info }

@@ -89,10 +89,8 @@ projected:
 {{/* The variables by which `recoverkv` finds a certificate. Takes the root context and the certificate's name. */}}
 {{- define "recoverkv.tlsVariables" -}}
 {{- $values := (first .).Values -}}
-{{- /* Releases before 0.4.0 take no pattern. */ -}}
-{{- $hasOneCa := or $values.tls.existingSecret (regexMatch `^v?0\.[23]\.` (toString $values.image.tag)) -}}
 - name: RECOVERKV_CACERT
-  value: /tls/{{ if $hasOneCa }}authority.pem{{ else }}*.ca{{ end }}
+  value: /tls/{{ if $values.tls.existingSecret }}authority.pem{{ else }}*.ca{{ end }}
 - name: RECOVERKV_CERT
   value: /tls/{{ last . }}.pem
 - name: RECOVERKV_KEY

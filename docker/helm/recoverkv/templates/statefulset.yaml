@@ -37,8 +37,6 @@ spec:
     spec:
       {{- include "recoverkv.pod" . | nindent 6 }}
       serviceAccountName: {{ $name }}
-      # Kubernetes would fill in this alias itself, and keep it in a rollback to the chart 0.2.0, which has no account.
-      serviceAccount: {{ $name }}
       affinity:
         {{- with .Values.nodeAffinity }}
         nodeAffinity: {{- toYaml . | nindent 10 }}
