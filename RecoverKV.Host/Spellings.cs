@@ -19,14 +19,9 @@ internal static class Spellings
 
     private static string? OfOption(string name) => name switch
     {
-        "--keys-only" => "--keys",
-        "--count-only" => "--count",
         "--revision" => "--rev",
         "--previous" => "--prev-kv",
         "--keep-lease" => "--ignore-lease",
-        "--time" => "--to-time",
-        "--to-time" => "--time",
-        "--check" => "--dry-run",
         _ => null,
     };
 

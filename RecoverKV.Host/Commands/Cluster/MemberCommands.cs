@@ -16,15 +16,12 @@ internal static class MemberCommands
     private static Command List(CommandContext context)
     {
         var stale = Arguments.Stale();
-        // Another spelling of --json.
-        var format = new Option<string>("--format", "-f") { Hidden = true };
-        format.AcceptOnlyFromAmong("text", "json");
         var command = context.NewCommand("list", "List the members, learners and observers",
             async (parsed, client, cancellation) =>
             {
                 var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
                 var members = (await client.ListMembersAsync(consistency, cancellation)).Members;
-                if (JsonOutput.IsRequested(parsed) || parsed.GetValue(format) == "json")
+                if (JsonOutput.IsRequested(parsed))
                 {
                     foreach (var member in members)
                         JsonOutput.Write(context.Terminal, json => json.WriteMember(member));
@@ -36,7 +33,7 @@ internal static class MemberCommands
 
                 return ExitCode.Done;
             });
-        return command.With(stale, format);
+        return command.With(stale);
     }
 
     private static Command Add(CommandContext context)

@@ -60,7 +60,7 @@ public sealed class CliSpec
     [InlineData("scan", "--limit", "x")]
     [InlineData("scan", "zz", "--hex")]
     [InlineData("scan", "--after", "0", "--hex")]
-    [InlineData("scan", "--keys", "--format", "ndjson")]
+    [InlineData("scan", "--keys-only", "--format", "ndjson")]
     [InlineData("dump", "--node", "node1")]
     [InlineData("dump", "")]
     [InlineData("dump", "/")]

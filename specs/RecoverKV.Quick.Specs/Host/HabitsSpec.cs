@@ -62,13 +62,8 @@ public sealed class HabitsSpec
     [InlineData("member update n h:1", "member set n h:1")]
     [InlineData("space create s", "space add s")]
     [InlineData("space set s", "space update s")]
-    [InlineData("scan --keys-only", "scan --keys")]
-    [InlineData("scan --count-only", "scan --count")]
     [InlineData("dump --revision 3", "dump --rev 3")]
     [InlineData("restore a b --revision 3", "restore a b --to-revision 3")]
-    [InlineData("restore a b --time 1h", "restore a b --to-time 1h")]
-    [InlineData("revert k --to-time 1h", "revert k --time 1h")]
-    [InlineData("node --check", "node --dry-run")]
     public void Both_spellings_mean_the_same(string shown, string other)
     {
         var result = Cli.Parse(_root, other.Split(' ')).CommandResult;
@@ -78,9 +73,9 @@ public sealed class HabitsSpec
     }
 
     [Theory]
-    [InlineData("get k --prefix --keys", "", "k\n")]
-    [InlineData("shell", "get k --prefix --keys", "k\n")]
-    [InlineData("txn", "\nget k --keys\nget k --count\n\n\n", "SUCCESS\n\nk\n\n1\n")]
+    [InlineData("get k --prefix --keys-only --rev 2", "", "k\n")]
+    [InlineData("shell", "get k --prefix --keys-only --rev 2", "k\n")]
+    [InlineData("txn", "\nget k --keys-only --rev 2\nget k --count-only\n\n\n", "SUCCESS\n\nk\n\n1\n")]
     public async Task Commands_with_a_parser_of_their_own_accept_both_too(string line, string input, string output)
     {
         await using var cluster = new FakeCluster();

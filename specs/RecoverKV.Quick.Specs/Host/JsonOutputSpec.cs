@@ -25,8 +25,8 @@ public sealed class JsonOutputSpec
     [InlineData("cas k v --absent", 1, "{'succeeded':false,'currentUid':#}")]
     [InlineData("incr k", 0, "{'sum':2}")]
     [InlineData("scan", 0, "{'key':'k','value':'1','lease':7}", "{'keyBase64':'a/8=','valueBase64':'/g=='}")]
-    [InlineData("scan --keys", 0, "{'key':'k'}", "{'keyBase64':'a/8='}")]
-    [InlineData("scan --count", 0, "{'count':2}")]
+    [InlineData("scan --keys-only", 0, "{'key':'k'}", "{'keyBase64':'a/8='}")]
+    [InlineData("scan --count-only", 0, "{'count':2}")]
     [InlineData(
         "watch --revision 2 --limit 1", 0,
         "{'revision':2,'event':'put','key':'k','value':'1','createRevision':2,'version':1,'lease':7}")]

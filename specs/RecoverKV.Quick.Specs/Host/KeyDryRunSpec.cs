@@ -25,7 +25,7 @@ public sealed class KeyDryRunSpec
 
         Assert.Equal(code, run.Code);
         Assert.Contains(text, run.Output + run.Error);
-        Assert.Equal(CommandRun.Success("2\n"), await CommandRun.OfAsync(cluster, "scan --count"));
-        Assert.Equal(CommandRun.Success("1\n"), await CommandRun.OfAsync(cluster, "scan --count --revision 2"));
+        Assert.Equal(CommandRun.Success("2\n"), await CommandRun.OfAsync(cluster, "scan --count-only"));
+        Assert.Equal(CommandRun.Success("1\n"), await CommandRun.OfAsync(cluster, "scan --count-only --revision 2"));
     }
 }

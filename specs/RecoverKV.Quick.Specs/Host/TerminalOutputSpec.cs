@@ -35,7 +35,7 @@ public sealed class TerminalOutputSpec
     [InlineData($"del {Key} --prev-kv", "", $"old {ShownValue}\n")]
     [InlineData("scan", "", $"{ShownKey}\t{ShownValue}\n")]
     [InlineData("del k --prefix --prev-kv", "", $"{ShownKey}\n{ShownValue}\n")]
-    [InlineData("scan --keys", "", $"{ShownKey}\n")]
+    [InlineData("scan --keys-only", "", $"{ShownKey}\n")]
     [InlineData("scan --format csv", "", $"{ShownKey},\"{ShownValue}\"\n")]
     [InlineData("watch --revision 2 --limit 1", "", $"2 put {ShownKey} {ShownValue}\n")]
     [InlineData("txn", "\nget k --prefix\n\n\n", $"{ShownKey}\n{ShownValue}\n")]

@@ -244,7 +244,7 @@ public sealed class UndoHintSpec : IAsyncLifetime
 
         Assert.Equal(asks, $"{error}".Contains("Overwrite or delete 11 keys? [y/N]"));
         Assert.Equal(asks, $"{error}".Contains("deletes  k0"));
-        Assert.Equal($"{left}\n", (await RunAsync("scan k --count")).Output);
+        Assert.Equal($"{left}\n", (await RunAsync("scan k --count-only")).Output);
     }
 
     private static bool Puts(IClientMessage message, string value) => message is WriteBatch batch && batch.Requests

@@ -16,7 +16,7 @@ public sealed class MemberCommandsSpec
         await using var cluster = Scripted((_, _) => null);
 
         var (text, json) = (await CommandRun.OfAsync(cluster, "member list"),
-            await CommandRun.OfAsync(cluster, "member list --format json"));
+            await CommandRun.OfAsync(cluster, "member list --json"));
 
         Assert.Matches(
             @"^node +address +role +in-sync\nn1 +\S+ +member +yes +sequencer\nn2 .* yes\nn3 +\S+ +learner +no\n$",
@@ -25,7 +25,6 @@ public sealed class MemberCommandsSpec
             $$"""{"node":"n3","address":"{{cluster.ContactPoints[2]}}","role":"learner","inSync":false,"""
             + "\"sequencer\":false,\"replaces\":null,\"observer\":false}\n",
             json.Output);
-        Assert.Equal(json, await CommandRun.OfAsync(cluster, "member list --json"));
     }
 
     [Fact]
