@@ -38,7 +38,7 @@ internal sealed record View
     public TimeSpan Lease { get; init; }
 
     /// <summary>R5: whether all earlier read leases had ended when it was created, and its members note those that they
-    /// grant. False in a view that a node of 0.5.0 has created or passed on.</summary>
+    /// grant. False in a view that 0.5.0 or an earlier release has created or stored.</summary>
     internal bool NotesLeases { get; init; }
 
     /// <summary>The largest message, in bytes, that a node of this store has sent: it can be raised, not lowered. Zero

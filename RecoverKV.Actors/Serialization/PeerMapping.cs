@@ -29,7 +29,6 @@ internal static class PeerMapping
             Slice = m.Slice is { } s ? new() { From = Protobuf.Wrap(s.From), To = Protobuf.Wrap(s.To) } : null,
             WantsSurvey = m.WantsSurvey,
             Exclusion = (int)m.Exclusion,
-            OffersShortLease = m.OffersShortLease,
             Binds = m.Binds,
             Rest = m.Rest.Ticks,
         },
@@ -53,7 +52,7 @@ internal static class PeerMapping
             SlowUplink = m.SlowUplink,
             IsReceiving = m.IsReceiving,
             HasSlowSyncs = m.HasSlowSyncs,
-            UsesShortLease = m.UsesShortLease,
+            UsesShortLease = true,
             MayRest = m.MayRest,
         },
         ReadIndexRequest m => new Peer.ReadIndexRequest
@@ -137,7 +136,7 @@ internal static class PeerMapping
         _ => new Peer.Control
         {
             Message = Protobuf.Wrap(ControlCodec.Encode(message)),
-            KnowsLeases = message is RequestPromise { AwaitsLeases: true } or Promise { Leases: not null },
+            KnowsLeases = message is RequestPromise or Promise,
             Leases = { ((message as Promise)?.Leases ?? []).Select(ToProto) },
         },
     };
@@ -151,7 +150,6 @@ internal static class PeerMapping
         {
             WantsSurvey = m.WantsSurvey,
             Exclusion = (Exclusion)m.Exclusion,
-            OffersShortLease = m.OffersShortLease,
             Binds = m.Binds,
             Rest = new TimeSpan(m.Rest),
         },
@@ -165,7 +163,6 @@ internal static class PeerMapping
             SlowUplink = m.SlowUplink,
             IsReceiving = m.IsReceiving,
             HasSlowSyncs = m.HasSlowSyncs,
-            UsesShortLease = m.UsesShortLease,
             MayRest = m.MayRest,
         },
         "R" when Peer.ReadIndexRequest.Parser.Parse(body) is var m =>
@@ -215,8 +212,7 @@ internal static class PeerMapping
 
     private static PeerMessage FromProto(Peer.Control m) => ControlCodec.Decode(m.Message.Memory) switch
     {
-        RequestPromise request => request with { AwaitsLeases = m.KnowsLeases },
-        Promise promise when m.KnowsLeases => promise with { Leases = m.Leases.ConvertAll(FromProto, MaxLeases) },
+        Promise promise => promise with { Leases = m.Leases.ConvertAll(FromProto, MaxLeases) },
         var other => other,
     };
 

@@ -44,16 +44,13 @@ search() {
 
 leases() {
   local bug
-  verify leases.pml MIXED=1
+  verify leases.pml ""
   for bug in NoWaitForLease MinorityGrantsLease \
-    Lease{ForgottenInRestart,FromArrival,NeverEnds,GrantedAfterPromise,ExceedsView}; do
-    verify leases.pml MIXED=0 "$bug" noLease
+    Lease{ForgottenInRestart,FromArrival,NeverEnds,GrantedAfterPromise,ExceedsView,WithoutSequencer}; do
+    verify leases.pml "" "$bug" noLease
   done
-  for bug in LeaseWithoutSequencer PromiseUnderLease LongLeaseNotAwaited UnlistedLeasesIgnored; do
-    verify leases.pml MIXED=1 "$bug" noLease
-  done
-  for bug in Reach{Lease,LongLease,WaitSaved}; do
-    verify leases.pml MIXED=1 "$bug" unreached
+  for bug in Reach{Lease,WaitSaved}; do
+    verify leases.pml "" "$bug" unreached
   done
 }
 

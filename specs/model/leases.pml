@@ -7,12 +7,10 @@
  * trusted. Time passes in ticks, at one rate, and each timer holds the ticks that are left. A message may take any time
  * or be lost.
  *
- * -DMIXED  1 if a node may restart as 0.5.0
- * -DBUG    None, a bug of InjectedBugs.cs, or a situation that the search must reach
+ * -DBUG  None, a bug of InjectedBugs.cs, or a situation that the search must reach
  */
 mtype = { None, NoWaitForLease, LeaseForgottenInRestart, LeaseFromArrival, LeaseNeverEnds, MinorityGrantsLease,
-    LeaseGrantedAfterPromise, LeaseExceedsView, LeaseWithoutSequencer, PromiseUnderLease, LongLeaseNotAwaited,
-    UnlistedLeasesIgnored, ReachLease, ReachLongLease, ReachWaitSaved }
+    LeaseGrantedAfterPromise, LeaseExceedsView, LeaseWithoutSequencer, ReachLease, ReachWaitSaved }
 #define Bug(name) (BUG == name)
 
 #define NODES 3
@@ -26,12 +24,10 @@ mtype = { None, NoWaitForLease, LeaseForgottenInRestart, LeaseFromArrival, Lease
 #define reach(name, condition)  unreached = !(Bug(name) && (condition)); assert(unreached)
 
 byte holder, candidate;
-bool isHandover;
-byte promised, isOld;   /* sets of nodes */
-byte noted[NODES];      /* until the leases end that it has noted or assumes; at 0.5.0, until it is no longer bound */
+byte promised;          /* a set of nodes */
+byte noted[NODES];      /* until the leases end that it has noted or assumes */
 
-/* The holder's request: its duration, what is left of that, and who has granted it. At 0.5.0 it is a clock reading,
-   and a grant is the acknowledgement of a later heartbeat. */
+/* The holder's request: its duration, what is left of that, and who has granted it. */
 byte duration, asked, granted;
 byte lease;
 
@@ -40,34 +36,24 @@ byte heard, wait;
 bool isCreated;
 hidden byte n, noLease, unreached;
 
-#define HasAuthority (candidate == 0 || isHandover)
-
 proctype member(byte m) {
 end: do
     :: d_step {
-        duration && (!Has(promised, m) || Bug(LeaseGrantedAfterPromise)) && (!Has(isOld, m) || Has(isOld, holder));
+        duration && (!Has(promised, m) || Bug(LeaseGrantedAfterPromise));
         granted = granted | (1 << m);
-        when(!(Has(isOld, holder) && Bug(LongLeaseNotAwaited)), noted[m] = Max(noted[m], duration))
+        noted[m] = Max(noted[m], duration)
     }
     /* A promise to another candidate, or one that is lost. */
-    :: d_step { !Has(isOld, m) -> promised = promised | (1 << m); when(m == holder, lease = 0) }
-    /* The sequencer goes by its own list alone.
-       Where either side is 0.5.0, there is no list. A candidate of 0.5.0 has restarted, so it does not continue a
-       tenure. After a handover it waits before its first commit, which counts as the creation of its view here. */
+    :: d_step { promised = promised | (1 << m); when(m == holder, lease = 0) }
+    /* The sequencer goes by its own list alone. */
     :: d_step {
-        (!(Has(isOld, m) || Has(isOld, candidate)) || !noted[m] || (HasAuthority && (m != 0 || isHandover))
-            || (Bug(PromiseUnderLease) && !Has(isOld, m)));
         promised = promised | (1 << m); heard = heard | (1 << m);
         when(m == holder, lease = 0);
-        if
-        :: Has(isOld, m) || Has(isOld, candidate) -> when(isHandover && !Bug(UnlistedLeasesIgnored), wait = LEASE)
-        :: else -> when(candidate != 0 || m == 0, wait = Max(wait, noted[m]))
-        fi;
+        when(candidate != 0 || m == 0, wait = Max(wait, noted[m]));
         skip
     }
     /* A restart. */
     :: atomic {
-        if :: isOld = isOld & ~(1 << m) :: MIXED -> isOld = isOld | (1 << m) fi;
         noted[m] = (Bug(LeaseForgottenInRestart) -> 0 : LEASE);
         when(m == holder, lease = 0; duration = 0; asked = 0; granted = 0);
         when(m == candidate, heard = 0; wait = 0)
@@ -80,7 +66,6 @@ inline ask(time) { d_step { !Has(promised, holder) -> duration = time; asked = d
 init {
     atomic {
         select(holder : 0 .. 1); select(candidate : 0 .. 2);
-        if :: MIXED && candidate -> isHandover = true :: skip fi;
         run member(0); run member(1); run member(2)
     }
 end: do
@@ -95,8 +80,7 @@ end: do
         (!Has(promised, holder) && (IsMajority(granted) || Bug(MinorityGrantsLease))
             && (Has(granted, 0) || Bug(LeaseWithoutSequencer)));
         lease = Max(lease, (Bug(LeaseFromArrival) -> duration : asked));
-        reach(ReachLease, lease && !Has(isOld, holder));
-        reach(ReachLongLease, lease && Has(isOld, holder))
+        reach(ReachLease, lease)
     }
     :: d_step {
         IsMajority(heard) && Has(heard, candidate) && (!wait || Has(heard, holder) || Bug(NoWaitForLease));

@@ -29,7 +29,7 @@ internal sealed class Campaign(
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
-    private readonly LeaseWait _leases = new(context, log, purpose.Handover);
+    private readonly LeaseWait _leases = new(context);
     private readonly Dictionary<MemberId, Promise> _promises = [];
     private readonly HashSet<MemberId> _lostData = [];
     private readonly Dictionary<MemberId, Uid> _synchronized = [];
@@ -78,7 +78,7 @@ internal sealed class Campaign(
     /// <summary>The read lease that alone holds up the view; null if none does.</summary>
     public (NodeId Holder, TimeSpan End)? AwaitedLease { get; private set; }
 
-    public RequestPromise Request => new(Epoch, Purpose.Handover) { AwaitsLeases = true };
+    public RequestPromise Request => new(Epoch, Purpose.Handover);
 
     /// <summary>Why the campaign cannot succeed; null while it can.</summary>
     public string? Failure { get; private set; }

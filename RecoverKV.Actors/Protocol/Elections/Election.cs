@@ -105,8 +105,7 @@ internal sealed class Election(
 
         var isNews = node == log.Promised.Candidate
             || (timer.HasLostSequencer && log.IsViewCurrent && _canvass is null);
-        var isQuick = log.View.NotesLeases && !_options.HasLongLeases;
-        if (!isNews || !isQuick) return;
+        if (!isNews || _options.HasLongLeases) return;
         _canvass = null;
         if (!timer.HasLostSequencer)
             context.Log(LogEvents.SequencerDisconnected, $"{context.Self} is disconnected from its sequencer, {node}");

@@ -156,15 +156,10 @@ internal sealed class Voter(
             ? leadership.HasSequencer
             : candidate.Node == log.View.Sequencer && log.View.HasMember(candidate));
 
-    // A campaign that is left over from an earlier view must not depose a working sequencer. A candidate of 0.5.0 waits
-    // for read leases only if it is authorized.
-    private bool Ignores(MemberId candidate, RequestPromise request)
-    {
-        if (candidate == context.Self || IsAuthorized(candidate, request.Handover)) return false;
-        return request.AwaitsLeases
-            ? HasSequencer() && log.IsViewCurrent && !_canvassers.Contains(candidate.Node)
-            : HasSequencer() || notes.Running.Length > 0;
-    }
+    // A campaign that is left over from an earlier view must not depose a working sequencer.
+    private bool Ignores(MemberId candidate, RequestPromise request) =>
+        candidate != context.Self && !IsAuthorized(candidate, request.Handover)
+        && HasSequencer() && log.IsViewCurrent && !_canvassers.Contains(candidate.Node);
 
     // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.
     private bool MayAccept(View view)

@@ -87,8 +87,8 @@ internal sealed class ReplicaLog
     /// <summary>R12: the cluster id; empty while none is known.</summary>
     public Guid Cluster => View.Cluster != Guid.Empty ? View.Cluster : _context.Options.Cluster;
 
-    /// <summary>R5: the lease time of the accepted view.</summary>
-    public TimeSpan LeaseTime => LeaseTimeOf(View);
+    /// <summary>R5: all members use the view's lease time, so the setting can be changed node by node.</summary>
+    public TimeSpan LeaseTime => View.Lease > TimeSpan.Zero ? View.Lease : _context.Options.Lease;
 
     /// <summary>For how long a response is worth waiting for. No lease and no vote depends on it.</summary>
     public TimeSpan Patience => LeaseTime + _context.Timing.Slack;
@@ -99,9 +99,6 @@ internal sealed class ReplicaLog
 
     // R7: committed entries that wait for the disk count too, because a replay applies them before it reaches a drop.
     private Uid Kept => Uid.Max(Applicable, Uid.Min(Committed, Entries.Held.Contiguous));
-
-    /// <summary>R5: all members use the view's lease time, so the setting can be changed node by node.</summary>
-    public TimeSpan LeaseTimeOf(View view) => view.Lease > TimeSpan.Zero ? view.Lease : _context.Options.Lease;
 
     /// <summary>R11: whether a view cannot belong to the same history as the accepted one.</summary>
     public bool Contradicts(View view) => View.IsContradictedBy(view, _committedInView);

@@ -31,7 +31,7 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         Canvass m => Is(m.Handover) && Is(m.View),
         CanvassReply m => Is(m.Promised),
         RequestPromise m => Is(m.Handover),
-        Promise m => Is(m.View) && Is(m.Contiguous) && Is(m.Committed) && (m.Leases ?? []).All(l => IsDelay(l.Left)),
+        Promise m => Is(m.View) && Is(m.Contiguous) && Is(m.Committed) && m.Leases.All(l => IsDelay(l.Left)),
         Refuse m => Is(m.Promised),
         Synchronize m => Is(m.Base) && Is(m.Target),
         Synchronized m => Is(m.Contiguous),

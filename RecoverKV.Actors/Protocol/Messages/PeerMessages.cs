@@ -35,11 +35,7 @@ internal sealed record CanvassReply(Epoch Epoch, bool Would, Epoch Promised) : P
 /// <param name="Epoch">The epoch of the new view.</param>
 /// <param name="Handover">The epoch of the view whose sequencer handed over to the candidate, who then stands in for
 /// it; zero otherwise.</param>
-internal sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch)
-{
-    /// <summary>Whether the candidate reads <see cref="Promise.Leases"/>, which 0.5.0 does not.</summary>
-    internal bool AwaitsLeases { get; init; }
-}
+internal sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage(Epoch);
 
 /// <summary>R1: the promise is on disk.</summary>
 /// <param name="Epoch">The epoch promised.</param>
@@ -48,8 +44,8 @@ internal sealed record RequestPromise(Epoch Epoch, Epoch Handover) : PeerMessage
 /// <param name="Committed">The highest committed uid that it knows of.</param>
 internal sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committed) : PeerMessage(Epoch)
 {
-    /// <summary>R5: the read leases that may still run; null from a node of 0.5.0.</summary>
-    internal NotedLease[]? Leases { get; init; }
+    /// <summary>R5: the read leases that may still run.</summary>
+    internal NotedLease[] Leases { get; init; } = [];
 }
 
 /// <summary>R5: a read lease of this node, or of any if that is <see cref="NodeId.None"/>.</summary>
@@ -126,10 +122,8 @@ internal sealed record Heartbeat(
     /// <summary>R8: why the receiver is kept out of the in-sync set, for its status.</summary>
     internal Exclusion Exclusion { get; init; }
 
-    /// <summary>R5: asks a node of 0.5.0 to take no read lease from the echo.</summary>
-    internal bool OffersShortLease { get; init; }
-
-    /// <summary>R5: whether one takes a read lease from this round all the same.</summary>
+    /// <summary>R5: whether the round gives a read lease. Only a sequencer of 0.7.0 sets it, for a follower of 0.5.0
+    /// that this node never hears from.</summary>
     internal bool Binds { get; init; }
 
     /// <summary>R18: the time until the next heartbeat if the view rests; otherwise zero.</summary>
@@ -180,9 +174,6 @@ internal sealed record HeartbeatAck(
 
     /// <summary>R8: whether its disk is slow enough for batches to queue up.</summary>
     internal bool HasSlowSyncs { get; init; }
-
-    /// <summary>R5: false if the sender takes read leases from echoes, as a node of 0.5.0 may.</summary>
-    internal bool UsesShortLease { get; init; }
 
     /// <summary>R18: whether the sender has nothing to do.</summary>
     internal bool MayRest { get; init; }

@@ -52,7 +52,7 @@ internal sealed class HoldUps(ProtocolContext context)
     {
         if (_options.DropAfter == TimeSpan.Zero) return false;
         // Writes would have to wait for a long read lease anyway.
-        var isQuick = member.UsesShortLease && !_options.HasLongLeases;
+        var isQuick = !_options.HasLongLeases;
         if (isQuick && member.IsDisconnected && member.Contiguous < view.Batches.Last) return true;
         if (member.BehindSince is not { } since) return false;
         var limit = Times.Max(view.SilenceLimit, _options.ToleratedDelay);

@@ -1,21 +1,6 @@
 namespace RecoverKV.Actors.Protocol.Reads;
 
 /// <summary>R5: grants read leases, and notes them for this replica's promises. Not thread-safe.</summary>
-/// <remarks>
-/// A node of 0.5.0 notes and lists no leases. As a sequencer, or with <c>read-lease = off</c>, it takes each echo as a
-/// lease. For a lease time after a heartbeat or its start, it promises only the sequencer's node or its successor. A
-/// mixed cluster follows these rules for such a node:
-/// <list type="bullet">
-/// <item>If it has created the view, other replicas take no lease, and only silence starts an election. The view and
-/// each heartbeat count as a lease for everybody.</item>
-/// <item>If it takes leases from a newer sequencer's echoes, the heartbeats say so, and count likewise.</item>
-/// <item>As a candidate, it gets no promise while a noted lease runs, unless it is the sequencer or its successor,
-/// which wait by themselves.</item>
-/// <item>Its promise to a successor counts as listing the longest lease for everybody.</item>
-/// <item>It may have granted a lease before its rollback, and then promise the sequencer's node. The majority for any
-/// lease must therefore include the sequencer's node, whose own list is then complete.</item>
-/// </list>
-/// </remarks>
 internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
 {
     private readonly Dictionary<NodeId, TimeSpan> _ends = [];
@@ -27,7 +12,7 @@ internal sealed class LeaseNotes(ProtocolContext context, ReplicaLog log)
     /// <summary>Until this time, any node may have been granted the longest lease.</summary>
     public void AssumeGrants(TimeSpan until) => Note(NodeId.None, until + log.LeaseTime);
 
-    /// <summary>A view has been accepted. One of 0.5.0 may have begun before the earlier leases ended.</summary>
+    /// <summary>A view has been accepted.</summary>
     public void BeginView()
     {
         _withheld.Nodes = [];

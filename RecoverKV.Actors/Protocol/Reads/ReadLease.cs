@@ -62,8 +62,7 @@ internal sealed class ReadLease(
     public bool IsKept => context.Options.ShortLease == TimeSpan.Zero && !rest.MayRest;
 
     private TimeSpan Wanted =>
-        context.Options.ReadsByMajority || !log.View.NotesLeases
-            ? TimeSpan.Zero
+        context.Options.ReadsByMajority ? TimeSpan.Zero
             : context.Options.ShortLease == TimeSpan.Zero ? log.LeaseTime
             : Times.Max(context.Options.ShortLease, new TimeSpan(RoundTripsPerLease * _roundTrips.Shorter.Ticks));
 
@@ -149,7 +148,7 @@ internal sealed class ReadLease(
         var needed = log.View.Majority;
         if (_grants.Count < needed) return;
         var until = _grants.Values.OrderDescending().ElementAt(needed - 1);
-        // A member that is rolled back to 0.5.0 promises the sequencer's node at any time, and lists no lease.
+        // A sequencer that continues its tenure goes by its own list of leases alone.
         until = Times.Min(until, _grants.GetValueOrDefault(log.View.Sequencer, Times.Never));
         if (until <= _until) return;
         _until = until;

@@ -86,7 +86,7 @@ internal sealed class Follower(
     {
         (HasBeenLed, LastHeartbeat) = (true, (message.Epoch, message.Round));
         timer.HeartbeatAcknowledged();
-        if (message.Binds || !log.View.NotesLeases) notes.AssumeGrants(context.Now);
+        if (message.Binds) notes.AssumeGrants(context.Now);
         lease.TakeEcho(message);
         integrity.Request(message);
         if (message.WantsSurvey) survey.Continue(message.Committed);
@@ -101,7 +101,6 @@ internal sealed class Follower(
             SlowUplink = uplink.Rate,
             IsReceiving = context.IsDelivering(log.View.Sequencer),
             HasSlowSyncs = journal.SyncTimeAt(context.Now) > context.Options.FetchTimeout / 16,
-            UsesShortLease = true,
             MayRest = rest.MayRest,
         };
     }

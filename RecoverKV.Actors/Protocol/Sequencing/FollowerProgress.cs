@@ -84,9 +84,6 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
 
     public bool HasReadings => _readings.Count > 0;
 
-    /// <summary>R5: whether none of its runs takes a lease from the heartbeats of this view.</summary>
-    public bool UsesShortLease { get; private set; } = true;
-
     /// <inheritdoc cref="HeartbeatAck.MayRest"/>
     public bool MayRest { get; private set; }
 
@@ -142,7 +139,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
         (IsReceiving, HasSlowSyncs) = (ack.IsReceiving, ack.HasSlowSyncs);
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
-        (UsesShortLease, MayRest) = (UsesShortLease && ack.UsesShortLease, ack.MayRest);
+        MayRest = ack.MayRest;
         return true;
     }
 

@@ -61,7 +61,6 @@ internal sealed class HeartbeatRounds(ProtocolContext context, View view, Follow
         }
     }
 
-    // A node of 0.5.0 may take a read lease from the echo, which like any other needs the sequencer's node.
     private bool HasQuorum(long round) => _acknowledged.GetValueOrDefault(context.Self) >= round
         && _acknowledged.Values.Count(latest => latest >= round) >= view.Majority;
 }

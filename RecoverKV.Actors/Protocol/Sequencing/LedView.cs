@@ -76,8 +76,6 @@ internal sealed class LedView
             var (run, clock) = Rounds.EchoFor(node);
             var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice)
             {
-                OffersShortLease = true,
-                Binds = Array.Exists(Followers.InSync, static f => !f.UsesShortLease && f.HasReadings),
                 Rest = rest,
                 WantsSurvey = pace.WantsSurvey,
                 Exclusion = Followers.Latest(node) is { } follower ? returns.ExclusionOf(follower) : Exclusion.None,

@@ -92,16 +92,12 @@ internal static class Given
     /// <summary>What a member acknowledges a heartbeat with.</summary>
     public static HeartbeatAck Ack(CoreKit kit, long epoch, long round, long contiguous, long? highest = null) =>
         new(E(epoch), round, CoreKit.Run, kit.Now, U(contiguous), U(highest ?? contiguous),
-            Version: Header.NewestVersion)
-        {
-            UsesShortLease = true,
-        };
+            Version: Header.NewestVersion);
 
-    public static RequestPromise RequestPromise(long epoch, long handover = 0) =>
-        new(E(epoch), E(handover)) { AwaitsLeases = true };
+    public static RequestPromise RequestPromise(long epoch, long handover = 0) => new(E(epoch), E(handover));
 
     public static Promise Promise(long epoch, View view, long contiguous, long committed) =>
-        new(E(epoch), view, U(contiguous), U(committed)) { Leases = [] };
+        new(E(epoch), view, U(contiguous), U(committed));
 
     /// <summary>What a replica with long read leases sends after a heartbeat.</summary>
     public static Confirm Renewal(CoreKit kit) =>

@@ -8,7 +8,6 @@ namespace RecoverKV.Specs.Protocol;
 /// <summary>R1 Promise: who may become sequencer, and when a member says yes.</summary>
 public sealed class PromisesSpec
 {
-    // As a candidate of 0.5.0 sends it, for which the voter itself has to wait out the read leases.
     private static readonly RequestPromise Request2 = new(E(2), E(0));
 
     [Fact]
@@ -27,15 +26,30 @@ public sealed class PromisesSpec
     }
 
     [Theory]
-    [InlineData(true, false, false)]
-    [InlineData(true, true, true)]
-    [InlineData(false, false, true)]
-    public void R1_R5_a_heartbeat_counts_as_a_read_lease_only_with_0_5_0(bool notesLeases, bool binds, bool counts)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void R1_R5_a_heartbeat_counts_as_a_read_lease_only_if_it_says_so(bool binds)
     {
-        var kit = Follower(3, view: View1() with { NotesLeases = notesLeases });
+        var kit = Follower(3);
         kit.Later(1000);
         kit.Receive(1, Beat(1) with { Binds = binds });
-        Assert.Equal(counts ? [new NotedLease(NodeId.None, Ms(1000))] : [], LeasesInPromise(kit));
+        Assert.Equal(binds ? [new NotedLease(NodeId.None, Ms(1000))] : [], LeasesInPromise(kit));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 700)]
+    public void R2_after_a_stored_view_of_0_5_0_a_member_that_it_dropped_may_hold_a_lease(bool notesLeases, int wait)
+    {
+        var view = View1(1, 2) with { NotesLeases = notesLeases };
+        var kit = Follower(view: view);
+        kit.WaitFor(Sends<Canvass>);
+        kit.Receive(1, new CanvassReply(E(2), true, E(1)));
+        kit.DiskCatchesUp();
+        kit.Receive(1, Promise(2, view, 0, 0) with { Leases = [new(Node(3), Ms(900))] });
+        Assert.Contains(kit.Wait(200), Sends<Synchronize>);
+        Assert.Equal(wait == 0, kit.Receive(1, new Synchronized(E(2), U(0))).Any(Sends<InstallView>));
+        Assert.Equal(kit.Now + Ms(wait), kit.Core.TickDueAt ?? kit.Now);
     }
 
     [Theory]
@@ -82,7 +96,7 @@ public sealed class PromisesSpec
     }
 
     [Fact]
-    public void R1_a_member_promises_to_0_5_0_after_a_lease_time_of_silence_and_answers_once_that_is_on_disk()
+    public void R1_a_member_promises_without_a_canvass_after_a_lease_time_of_silence_and_answers_once_that_is_on_disk()
     {
         // Counted from its own start at the earliest: it may have acknowledged a heartbeat just before it crashed.
         var kit = Follower(3, log: 4, committed: 2);
@@ -267,12 +281,12 @@ public sealed class PromisesSpec
     }
 
     [Fact]
-    public void R1_a_sequencer_supports_no_canvass_and_promises_nothing_to_0_5_0_while_it_leads()
+    public void R1_a_sequencer_supports_no_canvass_and_promises_nothing_without_one_while_it_leads()
     {
         var kit = Sequencer();
         kit.Later(1500);
-        kit.Receive(2, new Canvass(E(3), E(0), E(2))).Exactly(To(2, new CanvassReply(E(3), false, E(2))));
         kit.Receive(2, new RequestPromise(E(3), E(0))).Nothing();
+        kit.Receive(2, new Canvass(E(3), E(0), E(2))).Exactly(To(2, new CanvassReply(E(3), false, E(2))));
         Assert.True(kit.Core.IsSequencer);
     }
 
@@ -352,6 +366,6 @@ public sealed class PromisesSpec
         var view = kit.Core.View.Epoch;
         kit.Receive(2, new Canvass(view.Next, E(0), view));
         Effect[] effects = [.. kit.Receive(2, RequestPromise(view.Next.Value)), .. kit.DiskCatchesUp()];
-        return Assert.IsType<Promise>(Assert.Single(effects.SentTo(2))).Leases!;
+        return Assert.IsType<Promise>(Assert.Single(effects.SentTo(2))).Leases;
     }
 }

@@ -147,11 +147,10 @@ internal static class Generators
         [typeof(Canvass)] = Gen.Select(AnEpoch, AnEpoch, AnEpoch, PeerMessage (e, h, v) => new Canvass(e, h, v)),
         [typeof(CanvassReply)] =
             Gen.Select(AnEpoch, Gen.Bool, AnEpoch, PeerMessage (e, w, p) => new CanvassReply(e, w, p)),
-        [typeof(RequestPromise)] = Gen.Select(
-            AnEpoch, AnEpoch, Gen.Bool, PeerMessage (e, h, a) => new RequestPromise(e, h) { AwaitsLeases = a }),
+        [typeof(RequestPromise)] = Gen.Select(AnEpoch, AnEpoch, PeerMessage (e, h) => new RequestPromise(e, h)),
         [typeof(Promise)] = Gen.Select(
             AnEpoch, AView, AUid, AUid, Gen.Select(ANodeOrNone, ATime, (n, t) => new NotedLease(n, t)).Array[0, 3],
-            Gen.Bool, PeerMessage (e, v, u, c, l, lists) => new Promise(e, v, u, c) { Leases = lists ? l : null }),
+            PeerMessage (e, v, u, c, l) => new Promise(e, v, u, c) { Leases = l }),
         [typeof(Refuse)] = Gen.Select(AnEpoch, AnEpoch, PeerMessage (e, p) => new Refuse(e, p)),
         [typeof(Handover)] = Gen.Select(AnEpoch, Gen.Bool, PeerMessage (e, s) => new Handover(e, s)),
         [typeof(Synchronize)] =

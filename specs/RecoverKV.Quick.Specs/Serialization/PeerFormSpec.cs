@@ -134,8 +134,8 @@ public class PeerFormSpec
 
     private static readonly PeerMessage[] ReadLeases =
     [
-        new RequestPromise(new Epoch(8), new Epoch(7)) { AwaitsLeases = true },
-        new Promise(new Epoch(8), View, new Uid(301), new Uid(300)) { Leases = [] },
+        new RequestPromise(new Epoch(8), new Epoch(7)),
+        new Promise(new Epoch(8), View, new Uid(301), new Uid(300)),
         new Promise(new Epoch(8), View with { NotesLeases = true }, new Uid(301), new Uid(300))
         {
             Leases = [new(Two.Node, TimeSpan.FromMilliseconds(70)), new(NodeId.None, TimeSpan.FromSeconds(1))],
@@ -237,6 +237,9 @@ public class PeerFormSpec
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
             // A heartbeat no longer has field 12, the sequencer's version.
             var sent = message is Heartbeat ? line.Replace("6008", "", StringComparison.Ordinal) : line;
+            // 0.7.0 needs uses_short_lease and knows_leases, which the older lines lack.
+            if (message is HeartbeatAck) sent += "880101";
+            if (message is RequestPromise or Promise && messages != ReadLeases) sent += "1801";
             // What is written in a newer form by now is only read.
             if (message is StatePage { Chunk: not null } && read.Header.Version == Header.OldestVersion) continue;
             Assert.Equal((sent, sent), (Line(read.Header, message), Line(read.Header, read.Message)));

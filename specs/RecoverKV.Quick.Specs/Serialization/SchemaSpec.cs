@@ -47,7 +47,7 @@ public class SchemaSpec
             var read = Peer.Control.Parser.ParseFrom(PeerCodec.Encode(new PeerEnvelope(from, message)));
             Assert.Equal(ToSchema(from), read.Header);
             Assert.Equal(
-                ((Promise)message).Leases?.Select(lease => (lease.Holder.Name, lease.Left.Ticks)),
+                ((Promise)message).Leases.Select(lease => (lease.Holder.Name, lease.Left.Ticks)),
                 read.KnowsLeases ? read.Leases.Select(lease => (lease.Holder, lease.Left)) : null);
             Assert.Equal(
                 Generators.Show(message), Generators.Show(ControlCodec.Decode(read.Message.Memory)));
@@ -160,6 +160,7 @@ public class SchemaSpec
                     MarkSlice = (long)m.Mark.Slice,
                     Version = m.Version,
                     LeadCost = m.LeadCost.Ticks,
+                    UsesShortLease = true,
                     WriteRate = m.WriteRate,
                     SlowUplink = m.SlowUplink,
                     IsReceiving = m.IsReceiving,

@@ -99,16 +99,12 @@ internal enum InjectedBugs
     [Replace("RepairSource", "message.Epoch == log.Promised.Epoch", "true")]
     HealBeyondCommitted,
 
-    /// <summary>R1: a candidate of 0.5.0 gets a promise while a noted read lease runs.</summary>
-    [Replace("Voter", "HasSequencer() || notes.Running.Length > 0", "false")]
-    PromiseUnderLease,
-
     /// <summary>R12: messages of another store are taken.</summary>
     [Replace("PeerIdentity", "BelongsToCluster(header, message)", "true")]
     AnyClusterTrusted,
 
     /// <summary>R5: each node goes by its own setting of the lease.</summary>
-    [Replace("ReplicaLog", "view.Lease > TimeSpan.Zero", "false")]
+    [Replace("ReplicaLog", "View.Lease > TimeSpan.Zero", "false")]
     LeaseOfEachNode,
 
     /// <summary>R7: the history of views is cut at what is committed, whoever lacks it.</summary>
@@ -345,10 +341,6 @@ internal enum InjectedBugs
     [After("ReadLease", "_until = until;", "if (BUG) _until += log.LeaseTime;")]
     LeaseNeverEnds,
 
-    /// <summary>R5: the read leases that nodes of 0.5.0 take from heartbeats are not noted.</summary>
-    [Replace("Follower", "message.Binds || !log.View.NotesLeases", "false")]
-    LongLeaseNotAwaited,
-
     /// <summary>R8: a silent member is waited for until the silence limit.</summary>
     [Before("HoldUps", "var isQuick =", "if (BUG) return false;")]
     HoldUpIgnored,
@@ -439,16 +431,12 @@ internal enum InjectedBugs
     [Replace("ReadLease", "_grants.GetValueOrDefault(log.View.Sequencer, Times.Never)", "until")]
     LeaseWithoutSequencer,
 
-    /// <summary>R2: after a handover, a promise of 0.5.0 counts as listing no read lease.</summary>
-    [Replace("LeaseWait", "promise.Leases is null", "false")]
-    UnlistedLeasesIgnored,
-
     /// <summary>R1: candidates for the same epoch wait for their timeouts.</summary>
     [Before("Election", "var places =", "if (BUG) return;")]
     RivalIgnored,
 
     /// <summary>R1: the end of the sequencer's connections starts no election.</summary>
-    [Replace("Election", "!isNews || !isQuick", "true")]
+    [Replace("Election", "!isNews || _options.HasLongLeases", "true")]
     DisconnectionIgnored,
 
     /// <summary>R1: a member that hears its sequencer supports a canvass.</summary>

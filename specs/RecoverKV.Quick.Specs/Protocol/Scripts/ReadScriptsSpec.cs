@@ -109,6 +109,16 @@ public sealed class ReadScriptsSpec
     }
 
     [Fact]
+    [ScriptOf(InjectedBugs.LeaseWithoutSequencer)]
+    public void A_lease_does_not_rest_on_followers_alone()
+    {
+        var cluster = Script.WithLeases();
+        cluster.AskForLease(3, grantor: 2);
+        cluster.Sever(3);
+        cluster.ForbidStaleRead(3);
+    }
+
+    [Fact]
     [ScriptOf(InjectedBugs.MinorityGrantsLease)]
     public void A_partitioned_sequencer_alone_grants_no_lease()
     {
