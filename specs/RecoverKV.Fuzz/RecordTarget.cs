@@ -61,8 +61,9 @@ internal static class RecordTarget
 
     private static byte[] Saved(Prng random)
     {
-        var bytes = random.OneOf(Encoding.UTF8, Encoding.UTF8, Encoding.UTF8, Encoding.Unicode)
-            .GetBytes(random.OneOf("", "\uFEFF") + random.OneOf(SavedFiles));
+        var encoding = random.OneOf(Encoding.UTF8, Encoding.UTF8, Encoding.UTF8, Encoding.Unicode);
+        var mark = encoding is UTF8Encoding ? random.OneOf("", "\uFEFF") : "\uFEFF";
+        var bytes = encoding.GetBytes(mark + random.OneOf(SavedFiles));
         if (random.Below(8) > 0) return bytes;
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest)) gzip.Write(bytes);
