@@ -111,24 +111,15 @@ internal sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 /// <param name="LeaseFrom">The receiver's own clock reading that is echoed.</param>
 /// <param name="Agreed">The data that most have, if somebody's differs.</param>
 /// <param name="Slice">Of which part of the data the digest is to be told, too; null: of none.</param>
+/// <param name="WantsSurvey">R8: whether the members should measure what a write would cost if they led.</param>
+/// <param name="Exclusion">R8: why the receiver is kept out of the in-sync set, for its status.</param>
+/// <param name="Binds">R5: whether the round gives a read lease. Only a sequencer of 0.7.0 sets it, for a follower of
+/// 0.5.0 that this node never hears from.</param>
+/// <param name="Rest">R18: the time until the next heartbeat if the view rests; otherwise zero.</param>
 internal sealed record Heartbeat(
     Epoch Epoch, long Round, Uid Committed, long LeaseRun, TimeSpan LeaseFrom, DataMark Agreed = default,
-    StateSlice? Slice = null)
-    : PeerMessage(Epoch)
-{
-    /// <summary>R8: whether the members should measure what a write would cost if they led.</summary>
-    internal bool WantsSurvey { get; init; }
-
-    /// <summary>R8: why the receiver is kept out of the in-sync set, for its status.</summary>
-    internal Exclusion Exclusion { get; init; }
-
-    /// <summary>R5: whether the round gives a read lease. Only a sequencer of 0.7.0 sets it, for a follower of 0.5.0
-    /// that this node never hears from.</summary>
-    internal bool Binds { get; init; }
-
-    /// <summary>R18: the time until the next heartbeat if the view rests; otherwise zero.</summary>
-    internal TimeSpan Rest { get; init; }
-}
+    StateSlice? Slice = null, bool WantsSurvey = false, Exclusion Exclusion = Exclusion.None, bool Binds = false,
+    TimeSpan Rest = default) : PeerMessage(Epoch);
 
 /// <summary>R8: why a member that has caught up is kept out of the in-sync set.</summary>
 internal enum Exclusion
@@ -155,29 +146,19 @@ internal enum Exclusion
 /// <param name="Mark">The sender's data at the committed uid of a heartbeat.</param>
 /// <param name="Version">R12: the newest form of messages that the sender reads; 0 from builds that did not
 /// tell.</param>
+/// <param name="LeadCost">R8: how long a write would take if the sender led; zero unless a survey has measured
+/// it.</param>
+/// <param name="WriteRate">R10: how many bytes per second clients may write while a peer copies the sender's state; 0
+/// for any number.</param>
+/// <param name="SlowUplink">See <see cref="Pace.SlowUplink.Rate"/>.</param>
+/// <param name="IsReceiving">R3: whether a message of the sequencer is still arriving.</param>
+/// <param name="HasSlowSyncs">R8: whether its disk is slow enough for batches to queue up.</param>
+/// <param name="MayRest">R18: whether the sender has nothing to do.</param>
 internal sealed record HeartbeatAck(
     Epoch Epoch, long Round, long Run, TimeSpan Clock, Uid Contiguous, Uid Highest, bool CutOff = false,
-    Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.NewestVersion) : PeerMessage(Epoch)
-{
-    /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
-    internal TimeSpan LeadCost { get; init; }
-
-    /// <summary>R10: how many bytes per second clients may write while a peer copies the sender's state; 0 for any
-    /// number.</summary>
-    internal long WriteRate { get; init; }
-
-    /// <inheritdoc cref="Pace.SlowUplink.Rate"/>
-    internal long SlowUplink { get; init; }
-
-    /// <summary>R3: whether a message of the sequencer is still arriving.</summary>
-    internal bool IsReceiving { get; init; }
-
-    /// <summary>R8: whether its disk is slow enough for batches to queue up.</summary>
-    internal bool HasSlowSyncs { get; init; }
-
-    /// <summary>R18: whether the sender has nothing to do.</summary>
-    internal bool MayRest { get; init; }
-}
+    Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.NewestVersion, TimeSpan LeadCost = default,
+    long WriteRate = 0, long SlowUplink = 0, bool IsReceiving = false, bool HasSlowSyncs = false, bool MayRest = false)
+    : PeerMessage(Epoch);
 
 /// <summary>R5: asks the sequencer's node up to which uid a linearizable read must wait now.</summary>
 /// <param name="Epoch">The epoch of the sender's view.</param>
@@ -246,11 +227,8 @@ internal sealed record ForwardReply(Epoch Epoch, Forwarded Reply) : PeerMessage(
 /// <param name="Epoch">The epoch that the asking replica has promised.</param>
 /// <param name="Id">Comes back with the entries.</param>
 /// <param name="Range">Within what the asked replica holds.</param>
-internal sealed record Fetch(Epoch Epoch, long Id, UidRange Range) : PeerMessage(Epoch)
-{
-    /// <inheritdoc cref="FetchState.MaxBytes"/>
-    internal int MaxBytes { get; init; }
-}
+/// <param name="MaxBytes">As in <see cref="FetchState"/>.</param>
+internal sealed record Fetch(Epoch Epoch, long Id, UidRange Range, int MaxBytes = 0) : PeerMessage(Epoch);
 
 /// <summary>R6: entries of the range asked for, in order, from its first on; maybe not all, when they are many, and
 /// none when the peer does not have them.</summary>
