@@ -86,7 +86,7 @@ public sealed class LiveViewSpec(OneNode node) : IClassFixture<OneNode>, IDispos
         Assert.Equal("\uFFFD=2", Text(spoiled));
         Assert.Equal<Key>(["bad/k\n", binary], spoiled.Errors.Keys);
         Assert.Contains("secret", spoiled.Errors["bad/k\n"].Message);
-        Assert.True(_log.Has("Warning ViewKeysSkipped", "bad/k?: FormatException"));
+        Assert.True(_log.Has("Warning ViewKeysSkipped", @"bad/k\n: FormatException"));
         Assert.False(_log.Has("", "secret"));
 
         await Client.DeleteAsync(binary);

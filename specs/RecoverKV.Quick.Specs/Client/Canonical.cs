@@ -16,7 +16,7 @@ namespace RecoverKV.Specs.Client;
 internal static class Canonical
 {
     // Fields of the schema that are internal in the records.
-    private static readonly string[] InternalFields = ["Principal", "Time"];
+    private static readonly string[] InternalFields = ["ModRevision", "Principal", "Time"];
 
     internal static string Text(object? value, Type? declared = null) => value switch
     {

@@ -80,10 +80,11 @@ public sealed class InProcessLinkSpec : IAsyncLifetime
         await Poll.UntilAsync(async () => (await store.Gateway.StatusAsync())?.Figures?.Watches == 0);
     }
 
+    // The system lists a connection twice if its table changes during the read.
     private static int[] ConnectionsTo(int port) =>
     [
         .. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
             .Where(connection => connection.State == TcpState.Established && connection.RemoteEndPoint.Port == port)
-            .Select(connection => connection.LocalEndPoint.Port).Order(),
+            .Select(connection => connection.LocalEndPoint.Port).Distinct().Order(),
     ];
 }

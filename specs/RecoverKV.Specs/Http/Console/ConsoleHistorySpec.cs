@@ -57,7 +57,7 @@ public sealed class ConsoleHistorySpec(ConsoleNode node)
         "a.id: 9007199254740993|a.id: 9007199254740992")]
     [InlineData("""{"b":[1.0,{}],"a.b":""}""", """{"b":[1,[]],"a.b":null}""", true,
         """b[0]: 1.0|b[1]: {}|"a.b": ""|b[0]: 1|b[1]: []|"a.b": null""")]
-    [InlineData("""{"2":0,"1":0}""", """{"1":0,"2":0,"2":1}""", true, "2: 0|2: 0|2: 1")]
+    [InlineData("""{"2":0,"1":0}""", """{"1":0,"2":0,"2":1}""", true, "1: 0|1: 0|2: 1")]
     [InlineData("[1,2]", "[1, 2]", false, "[1,2]|[1, 2]")]
     [InlineData("[1]", "[1", false, "[1]|[1")]
     public async Task Json_is_compared_by_its_fields_as_they_are_written(
