@@ -78,11 +78,12 @@ public sealed class CutOffSpec : MultiNodeSpec
         var restored = await RestoreAsync(inPlace);
         var (was, now) = (_root.ClusterId, restored.ClusterId);
 
-        // The actor API has only numbers for leases and revisions, so its actor stays with its cluster.
         var advice = $"different cluster \\(was {was}, now {now}\\).*restart the application";
-        await _application.ExpectFailingAsync(inPlace ? [Store] : All, advice);
+        await _application.ExpectFailingAsync(inPlace ? [] : All, advice);
         Assert.Matches(advice, (await Assert.ThrowsAsync<NotDoneException>(() => _root.GetAsync("k"))).Message);
-        Assert.Matches(advice, (await _application.StoreActor.Ask<NotApplied>(new Get("k"), Poll.Limit)).Message);
+        var read = await _application.StoreActor.Ask<StoreReply>(new Get("other"), Poll.Limit);
+        if (inPlace) Assert.Equal("v", Assert.IsType<ValueRead>(read).Text);
+        else Assert.Matches(advice, Assert.IsType<NotApplied>(read).Message);
         await _application.Log.ExpectAsync(inPlace ? "Warning ClusterReplaced" : "Warning OtherClusterFound");
         Assert.False(_application.Log.Has("Information ConnectionRestored"));
         Assert.True(term.Lost.IsCancellationRequested);

@@ -59,7 +59,7 @@ public sealed class IntoSpaceSpec : IDisposable
         await etcd.Client.PutAsync("k", "imported");
         string[] commands =
         [
-            "role add all", "role grant-permission all read --all-keys", "user add root:p", "user add reader:p",
+            "role add all", "role grant-permission all read  --prefix", "user add root:p", "user add reader:p",
             "user grant-role reader all", "auth enable",
         ];
         foreach (var command in commands) await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));

@@ -227,7 +227,7 @@ public sealed class ImportSpec : IDisposable
         using var etcd = await SourceEtcd.StartAsync("--bcrypt-cost", "4");
         string[] commands =
         [
-            "role add all", "role grant-permission all read --all-keys", "user add root:r", "user add reader:p",
+            "role add all", "role grant-permission all read  --prefix", "user add root:r", "user add reader:p",
             "user grant-role reader all", "auth enable",
         ];
         foreach (var command in commands) await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));
