@@ -44,7 +44,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
     private long _id = cluster.Scenario.Coordination.SameLeaseIds ? 1_000_000 + client.Number : 0;
     private long _timeToLive;
     private int _keepAlives;
-    private TimeSpan _sureUntil;
+    private TimeSpan _renewedAt;
     private int _grant;
     private long _asks;
     private bool _stopped;
@@ -57,8 +57,9 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
     /// <summary>The revision in which it came to own something; 0: it does not.</summary>
     public long Owns { get; private set; }
 
-    /// <summary>Whether it may act as the owner.</summary>
-    public bool IsOwner => Owns > 0 && cluster.Scheduler.Now < _sureUntil;
+    /// <summary>Whether it may act as the owner. A node's clock that jumps ahead can end its lease early.</summary>
+    public bool IsOwner => Owns > 0 && cluster.Scheduler.Now < SureFrom(_renewedAt)
+        && !cluster.Nodes.Any(node => node.ClockJumpedAt >= _renewedAt);
 
     public void Start() => Later(Begin);
 
@@ -86,7 +87,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
     private void Granted(long lease, long timeToLive, TimeSpan sentAt)
     {
         (Lease, _timeToLive) = (lease, timeToLive);
-        _sureUntil = SureFrom(sentAt);
+        _renewedAt = sentAt;
         _keepAlives = random.Below(random.OneOf(2, 10, 50));
         _grant++;
         TryToOwn(_grant);
@@ -152,7 +153,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
         if (ask.Grant != _grant) return;
         if (reply.Leases[0].TimeToLive > 0)
         {
-            if (SureFrom(ask.SentAt) > _sureUntil) _sureUntil = SureFrom(ask.SentAt);
+            if (ask.SentAt > _renewedAt) _renewedAt = ask.SentAt;
             return;
         }
 
