@@ -17,7 +17,7 @@ internal sealed class RecoveryLog(ReplicaCore core, Action<LoggedEvent> log, Rec
 
     private readonly NodeId _self = core.Options.Self.Node;
     private (TimeSpan Until, int Gaps) _minute = (Times.Never, 0);
-    private bool _isRecovering = true, _announcesEnd = summary is null;
+    private bool _isRecovering = true, _announcesEnd = summary is null, _endedOutside;
 
     /// <summary>The replica has read its disk.</summary>
     /// <param name="journal">The path of the journal.</param>
@@ -51,13 +51,13 @@ internal sealed class RecoveryLog(ReplicaCore core, Action<LoggedEvent> log, Rec
         var isOutside = core.IsObserver || core.Exclusion != Exclusion.None;
         var isBack = core.Serves(now) && (isOutside ? core.Gap == 0 : core.Mode(now) == NodeMode.Alive);
         while (core.TakeFilledGap(evenIfOpen: isBack) is { } gap) Filled(now, gap, "entries from");
-        if (!_isRecovering || !isBack) return;
+        if (!isBack || !(_isRecovering || (_endedOutside && !isOutside))) return;
         var role = core.IsSequencer ? "the sequencer" : $"a follower of {core.View.Sequencer}";
         var message = isOutside
             ? $"{_self} has caught up at uid {core.Contiguous}, and serves outside the in-sync set"
             : $"{_self} is in sync at uid {core.Contiguous}, and serves as {role}";
         Log(LogEvents.ReplicaInSync, message, _announcesEnd, ("uid", core.Contiguous.Value));
-        (_isRecovering, _announcesEnd) = (false, false);
+        (_isRecovering, _endedOutside, _announcesEnd) = (false, isOutside, _announcesEnd && isOutside);
         summary?.End();
     }
 

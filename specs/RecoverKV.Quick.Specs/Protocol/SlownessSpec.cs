@@ -1,4 +1,6 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
 
@@ -43,6 +45,31 @@ public sealed class SlownessSpec
         cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 12_000);
         cluster.StaysInView(15_000);
         Assert.Equal((3, Exclusion.None), (cluster.Views.Count, cluster[3].Core.Exclusion));
+    }
+
+    [Fact]
+    public void A_follower_that_has_recovered_outside_the_set_logs_its_return_to_it()
+    {
+        var cluster = Writing(3);
+        Inject(cluster, Fault.Distance, node => node == 3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
+        cluster.StaysInView(30_000);
+        var lines = new List<LoggedEvent>();
+        var log = new RecoveryLog(cluster[3].Core, lines.Add, summary: null);
+        bool Logs(string text)
+        {
+            log.Tick(cluster[3].Now);
+            return lines.Exists(line => line.IsAnnounced && line.Message.Contains(text, StringComparison.Ordinal));
+        }
+
+        cluster.Until(() => Logs("serves outside the in-sync set"), within: 1000);
+        lines.Clear();
+        Inject(cluster, Fault.Distance, _ => false);
+        cluster.Until(() => Logs("is in sync"), within: 15_000);
+        cluster.StaysInView(1000);
+
+        Assert.True(Logs("serves as a follower of n1"));
+        Assert.Single(lines);
     }
 
     [Theory]
