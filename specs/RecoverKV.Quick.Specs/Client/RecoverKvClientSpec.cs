@@ -126,9 +126,9 @@ public sealed class RecoverKvClientSpec
         await client.PutAsync("k", "v2");
 
         Assert.Equal("v2", (await client.GetAsync("k")).Text);
-        // The redirected write went to both nodes as the same one.
+        // The redirected write went to both nodes as the same one. Either may record it first.
         var last = cluster.Requests.GroupBy(r => (r.Request.Session, r.Request.Number)).Last(g => g.Key.Session > 0);
-        Assert.Equal(["n1", "n3"], last.Select(r => r.Node).Distinct());
+        Assert.Equal(["n1", "n3"], last.Select(r => r.Node).Distinct().Order());
     }
 
     [Fact]
