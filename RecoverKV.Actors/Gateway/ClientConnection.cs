@@ -34,7 +34,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private readonly NativeRequests? _requests;
     private IActorRef _gateway = ActorRefs.Nobody;
     private long _heardAt = Environment.TickCount64;
-    private volatile bool _watches;
+    private volatile bool _watches, _backsUp;
     private volatile Principal _principal;
     private volatile bool _isLoggingIn;
     private volatile bool _hasCalled;
@@ -43,7 +43,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private long _untaken;
     private long _untakenSince;
 
-    /// <summary>Sent to the gateway when the connection of a client with watches has ended.</summary>
+    /// <summary>Sent to the gateway when the connection of a client with watches or a backup has ended.</summary>
     internal sealed class Gone
     {
         public static readonly Gone Instance = new();
@@ -161,6 +161,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
 
         _hasCalled = true;
         _watches |= message is WatchRequest;
+        _backsUp |= message is BackupRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);
     }
@@ -177,7 +178,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     {
         _context.Leave(this);
         _metrics?.Disconnected(Front.Native);
-        if (_watches) _gateway.Tell(Gone.Instance, this);
+        if (_watches || _backsUp) _gateway.Tell(Gone.Instance, this);
     }
 
     private async Task LoginAsync(LoginRequest request)

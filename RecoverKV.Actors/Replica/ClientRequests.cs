@@ -59,6 +59,7 @@ internal sealed class ClientRequests
             case HistoryRequests.Step step: step.Run(); break;
             case MemberLags lags: _report.Lags = lags; break;
             case ClientConnection.Gone:
+                _storage.Reads.EndBackup(Now, Sender);
                 foreach (var caller in _callers.Gone(Sender))
                 {
                     _core.EndWatches(caller);

@@ -37,8 +37,10 @@ internal static class StateParts
         {
             // The view is read after the checkpoint was made, so its limits admit every key and value in it.
             info ??= new BackupInfo(
-                part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize,
+                part.Cluster, new Uid(part.At), chunk.Totals with { Sessions = 0, SessionBytes = 0 }, part.FrameSize,
                 RestoredNodes.Record(await client.ReadViewAsync(consistency, cancellation)));
+            // No client resumes its session in a restored cluster, and the cached responses may have compacted values.
+            chunk.Part.Sessions.Clear();
             yield return (info, chunk);
         }
     }

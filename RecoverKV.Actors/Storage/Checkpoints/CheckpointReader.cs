@@ -131,7 +131,7 @@ internal static class CheckpointReader
         do
         {
             var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
-            after = Fill(connection, part, after is not null, inRows, ref cursor, maxBytes) ? null : cursor;
+            after = Fill(connection, head, part, after is not null, inRows, ref cursor, maxBytes) ? null : cursor;
             yield return new StateChunk(part, after, head.Totals);
         }
         while (after is not null);
@@ -140,7 +140,8 @@ internal static class CheckpointReader
     // Adds records, one kind after another, until the part is full. Returns whether all of them fit. An oversized
     // record gets a part to itself.
     private static bool Fill(
-        SqliteConnection connection, StatePart part, bool goesOn, bool inRows, ref StateCursor cursor, long left)
+        SqliteConnection connection, CheckpointHead head, StatePart part, bool goesOn, bool inRows,
+        ref StateCursor cursor, long left)
     {
         bool IsFull(long bytes)
         {
@@ -182,7 +183,8 @@ internal static class CheckpointReader
 
         if (cursor.Kind <= StateKind.History)
         {
-            var from = cursor.Kind == StateKind.History ? cursor.Number + 1 : 0;
+            // The first row may begin with compacted changes.
+            var from = cursor.Kind == StateKind.History ? cursor.Number + 1 : head.Totals.FirstChange;
             foreach (var whole in CheckpointRows.History(connection, from))
             {
                 for (var next = Math.Max(from, whole.First); next <= whole.Last;)
