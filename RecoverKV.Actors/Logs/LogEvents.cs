@@ -88,6 +88,7 @@ internal static class LogEvents
     public static readonly LogEventType StateTransferRestarted = new(3010, nameof(StateTransferRestarted), Warning);
     public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
     public static readonly LogEventType StateTransferGivenUp = new(3012, nameof(StateTransferGivenUp), Warning);
+    public static readonly LogEventType HistoryCopied = new(3013, nameof(HistoryCopied), Information);
 
     // Recovery. The default level shows these too, but only the sum of the additional key spaces. INFO shows every step
     // of every space.

@@ -95,6 +95,9 @@ internal abstract record Effect
     /// <param name="IsUrgent">See <see cref="StatePage.IsUrgent"/>.</param>
     internal sealed record TakeState(Uid At, bool IsFirst, StateChunk Chunk, bool IsUrgent = false) : Effect;
 
+    /// <summary>R13: a peer's message about the history files, which only the host knows.</summary>
+    internal sealed record CopyHistory(NodeId From, PeerMessage Message) : Effect;
+
     /// <summary>R10: what was taken of a peer's state is of no use any more.</summary>
     internal sealed record DropState : Effect;
 

@@ -3,6 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.HistoryFiles;
@@ -29,6 +31,10 @@ internal sealed class DiskHistory
     private readonly CancellationToken _stop;
     private readonly HistoryDirectory _directory;
     private readonly Queue<Spill> _spills = new();
+    private readonly Task _opened;
+
+    // The highest revision that a compaction has erased since the start.
+    private long _erased;
     private long _maxBytes, _fittedAt, _expiredAt, _warnedAt, _progressAt;
 
     /// <summary>Starts from the state of a checkpoint, before the replay.</summary>
@@ -39,12 +45,24 @@ internal sealed class DiskHistory
         (_state, _folder, _settings, Disk, _time, _log, _stop) = (state, folder, settings, disk, time, log, stop);
         _directory = new HistoryDirectory(folder.Path, folder.PersistenceId, disk, Warn) { Progressed = Progressed };
         _maxBytes = Math.Min(settings.HistoryDiskBytes, settings.Quota.Disk / 2 ?? long.MaxValue);
-        var uid = state.Applied.Value;
-        Enqueue(() => _directory.Open(uid), isVital: true);
+        StartUid = state.Applied;
+        _opened = Enqueue(() => _directory.Open(StartUid.Value), isVital: true);
         state.Compacting = OnCompacting;
     }
 
     public HistoryDisk Disk { get; }
+
+    /// <summary>This instance sees all compactions above this uid.</summary>
+    public Uid StartUid { get; }
+
+    /// <summary>Whether the files of an earlier run have been found.</summary>
+    public bool IsOpen => _opened.IsCompleted;
+
+    /// <summary>The revisions before the oldest one; null if they are erased or older than <c>keep-time</c>.</summary>
+    public HistoryGap? Gap => Figures is var (revision, time, _) && revision > Math.Max(_erased, 1) && _maxBytes > 0
+        && !(time?.ToUnixTimeSeconds() <= Expired)
+            ? new HistoryGap(_erased, revision)
+            : null;
 
     /// <summary>The memory of the changes that wait for the disk.</summary>
     public long HeldBytes { get; private set; }
@@ -80,6 +98,28 @@ internal sealed class DiskHistory
         (_fittedAt, var maxBytes) = (_time.GetTimestamp(), _maxBytes);
         return Enqueue(() => _directory.Fit(maxBytes));
     }
+
+    /// <summary>Whether a further file would push out none.</summary>
+    public bool HasSpaceFor(long bytes) => bytes <= Limit - Files.Sum(file => file.Length);
+
+    /// <summary>Stores the next bytes of a peer's file, and tells whether that has succeeded.</summary>
+    public Task<bool> Receive(long offset, ReadOnlyMemory<byte> bytes) => Compute(() =>
+    {
+        _directory.Receive(offset, bytes.Span);
+        return true;
+    });
+
+    /// <summary>See <see cref="HistoryDirectory.Prepend"/>. A failure gives null too.</summary>
+    public Task<HistoryGap?> Prepend(IndexEntry received, HistoryGap gap)
+    {
+        var (erased, compacted) = (_erased, _state.Compacted);
+        return Compute(() => erased >= gap.UpTo
+            ? null
+            : _directory.Prepend(received, gap with { Above = erased }, compacted));
+    }
+
+    /// <inheritdoc cref="HistoryDirectory.DropCopy"/>
+    public void DropCopy() => Enqueue(_directory.DropCopy);
 
     /// <summary>A reader has failed.</summary>
     public void ReadFailed(Exception cause)
@@ -123,6 +163,7 @@ internal sealed class DiskHistory
         if (isOwn && revision <= after) return;
         if (!isOwn || _maxBytes == 0 || _state.StampOf(revision).Time <= Expired)
         {
+            _erased = Math.Max(_erased, revision);
             Enqueue(() => _directory.Erase(revision), isVital: true);
             return;
         }
@@ -153,6 +194,14 @@ internal sealed class DiskHistory
         if (!_spills.TryPeek(out var first) || HeldBytes == first.Bytes || !IsStalled) return;
         foreach (var spill in _spills.Skip(1)) (spill.Changes, spill.Bytes) = (null, 0);
         HeldBytes = first.Bytes;
+    }
+
+    // After a failure, the result is the default.
+    private async Task<T?> Compute<T>(Func<T> work)
+    {
+        T? result = default;
+        await Enqueue(() => result = work()).ConfigureAwait(false);
+        return result;
     }
 
     // The task never fails. If vital work does, the files may have a gap or a secret, so they go.

@@ -16,10 +16,10 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="context">Who lets others in.</param>
 /// <param name="metrics">What the node's process counts.</param>
 /// <param name="host">What runs the node.</param>
-/// <param name="history">Its history files.</param>
+/// <param name="history">The figures of its history files.</param>
 internal sealed class NodeReport(
     ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics,
-    NodeHost host, DiskHistory history)
+    NodeHost host, Func<HistoryFigures> history)
 {
     private View _counted = core.View;
     private (View? View, NodeAddress[] Members, NodeAddress[] Learners) _listed = (null, [], []);
@@ -78,7 +78,7 @@ internal sealed class NodeReport(
     {
         Figures = Figures(core.Space, checkpoints, disk) with
         {
-            History = history.Figures,
+            History = history(),
             Outside = Outside(now),
             TakesWrites = core.TakesWrites(now),
             SlowMajority = (long)core.SlowMajority.TotalMilliseconds,

@@ -114,7 +114,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             // An acknowledgement or a forwarded write for the sequencer arrives here too. The core checks its sender
             // (R12) and fences old epochs (R1), and peers need only one address for a node.
             case PeerEnvelope(var header, var peerMessage):
-                if (replica.Peers.IsOpen(header.From.Node)) core.Receive(Now, header, peerMessage);
+                if (!replica.Peers.IsOpen(header.From.Node)) break;
+                core.Receive(Now, header, peerMessage);
+                replica.Storage.HistoryCopy.Heard(header, peerMessage);
                 break;
             case SequencerOutput output:
                 core.Receive(Now, output);

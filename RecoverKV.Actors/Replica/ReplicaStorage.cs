@@ -2,6 +2,7 @@ using Akka.Actor;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Scan;
@@ -20,12 +21,14 @@ internal sealed class ReplicaStorage
     private readonly ReplicaCore _core;
     private readonly IActorRef _journal, _writer;
     private readonly StateReceiver _incoming;
+    private readonly HistorySource _historySource;
     private readonly ArchiveFeed? _archive;
     private readonly long _checkpointBytes;
     private (Epoch Epoch, long Round) _heartbeat;
     private TimeSpan _clusterIdRetryAt = TimeSpan.MinValue;
 
-    public ReplicaStorage(ReplicaContext context, JournalReplay replay, IActorRef journal, ClientLoad load)
+    public ReplicaStorage(
+        ReplicaContext context, JournalReplay replay, IActorRef journal, ClientLoad load, PeerLinks peers)
     {
         var (actor, settings, folder, _, router, stopped) = context;
         (_context, _core, _journal, History) = (context, replay.Core, journal, replay.History);
@@ -46,6 +49,8 @@ internal sealed class ReplicaStorage
         DiskSpace = new DiskSpaceMonitor(_core, Checkpoints, folder, quota, context.Host.Runtime, actor.Self, log);
         Reads = new DiskReads(_core, folder, actor.Self, router.Gateway, load, log);
         _incoming = new StateReceiver(_core, _writer, load);
+        _historySource = new HistorySource(_core, History, actor.Self, Send);
+        HistoryCopy = new HistoryCopy(_core, History, actor.Self, Send, log);
         if (settings.Archive is not null) _archive = new ArchiveFeed(_core, folder, Checkpoints, DiskSpace);
         _ = new DiskScanner(folder, settings.ScanInterval, _writer, journal, NodeMetrics.Of(actor.System), log)
             .RunAsync(stopped);
@@ -53,6 +58,8 @@ internal sealed class ReplicaStorage
         // R10: an earlier run may have copied a part of a peer's checkpoint.
         if (replay.Checkpoint?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
         else _writer.Tell(CheckpointWriter.Drop.Instance);
+
+        void Send(NodeId to, PeerMessage message) => peers.Send(new PeerEnvelope(_core.HeaderTo(to), message));
     }
 
     public Checkpointer Checkpoints { get; }
@@ -62,6 +69,8 @@ internal sealed class ReplicaStorage
     public DiskReads Reads { get; }
 
     public DiskHistory History { get; }
+
+    public HistoryCopy HistoryCopy { get; }
 
     /// <summary>Adds the memory of what waits for the disk.</summary>
     public MemoryUse AddTo(MemoryUse use) =>
@@ -73,6 +82,7 @@ internal sealed class ReplicaStorage
         Checkpoints.Tick(now);
         DiskSpace.Tick(now, isIdle);
         History.Tick(DiskSpace.MaxHistoryBytes);
+        HistoryCopy.Tick(now);
         _incoming.Tick();
     }
 
@@ -126,6 +136,8 @@ internal sealed class ReplicaStorage
             case Effect.ServeFromJournal serve: Reads.Serve(serve); break;
             case Effect.ServeState serve: Reads.Serve(serve); break;
             case Effect.TakeState take: _incoming.Take(take); break;
+            case Effect.CopyHistory(var peer, FetchHistory request): _historySource.Serve(peer, request); break;
+            case Effect.CopyHistory(var peer, HistoryPart part): HistoryCopy.Take(peer, part); break;
             case Effect.DropState: _writer.Tell(CheckpointWriter.Drop.Instance); break;
             case Effect.InstallState install:
                 _writer.Tell(new CheckpointWriter.Install(

@@ -28,11 +28,11 @@ internal sealed class RunningReplica
     {
         var (actor, settings, runtime) = (context.Actor, context.Settings, context.Host.Runtime);
         (_context, Core) = (context, replay.Core);
+        Peers = new PeerLinks((ExtendedActorSystem)actor.System, settings);
+        Storage = new ReplicaStorage(context, replay, journal, _load, Peers);
         _report = new NodeReport(
             Core, context.Folder, settings, context.Network, NodeMetrics.Of(actor.System), context.Host,
-            replay.History);
-        Storage = new ReplicaStorage(context, replay, journal, _load);
-        Peers = new PeerLinks((ExtendedActorSystem)actor.System, settings);
+            () => replay.History.Figures with { IsCopying = Storage.HistoryCopy.IsActive });
         Sequencer = new SequencerLink(actor, settings, Core.Options, context.Router, Peers, () => _report.View(Now, 0));
         _partition = new InjectedPartition(context, Core, Peers, Sequencer);
         Clients = new ClientRequests(context, Core, _report, Storage, _partition, _load);
@@ -132,7 +132,7 @@ internal sealed class RunningReplica
         if (!_ticks.IsDueAfter(message, now) && !mayCampaign) return;
         ReportMemory();
         // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
-        _ticks.Tick(now, Storage.Checkpoints.IsSettled && !Core.IsDiskFull);
+        _ticks.Tick(now, Storage.Checkpoints.IsSettled && !Core.IsDiskFull && !Storage.HistoryCopy.IsActive);
         Peers.Connect(Core, now);
         Storage.Tick(now, IsIdle);
         Clients.Tick(now);

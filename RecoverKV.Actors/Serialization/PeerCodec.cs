@@ -31,6 +31,8 @@ internal static class PeerCodec
         Compacted => "K",
         FetchState => "S",
         StatePage => "s",
+        FetchHistory => "Y",
+        HistoryPart => "y",
         Hello => "I",
         _ => "c",
     };

@@ -31,6 +31,7 @@ internal static class PeerMapping
             Exclusion = (int)m.Exclusion,
             Binds = m.Binds,
             Rest = m.Rest.Ticks,
+            Version = m.Version,
         },
         HeartbeatAck m => new Peer.HeartbeatAck
         {
@@ -129,6 +130,16 @@ internal static class PeerMapping
             WantsReport = m.WantsReport,
             Pauses = m.Pauses,
         },
+        FetchHistory m => new Peer.FetchHistory
+        {
+            Id = m.Id,
+            Applied = m.Applied.Value,
+            UpTo = m.UpTo,
+            Name = m.Name is var (after, number) ? new() { After = after, Number = number } : null,
+            Offset = m.Offset,
+            MaxBytes = m.MaxBytes,
+        },
+        HistoryPart m => new Peer.HistoryPart { Id = m.Id, Bytes = Protobuf.Wrap(m.Bytes) },
         Hello m => new Peer.Hello
         {
             Settings = { m.Settings.Select(s => new Peer.Setting { Name = s.Name, Value = s.Value }) },
@@ -152,6 +163,7 @@ internal static class PeerMapping
             Exclusion = (Exclusion)m.Exclusion,
             Binds = m.Binds,
             Rest = new TimeSpan(m.Rest),
+            Version = m.Version,
         },
         "h" when Peer.HeartbeatAck.Parser.Parse(body) is var m => new HeartbeatAck(
             new Epoch(m.Epoch), m.Round, m.Run, new TimeSpan(m.Clock), new Uid(m.Contiguous), new Uid(m.Highest),
@@ -204,6 +216,13 @@ internal static class PeerMapping
                 WantsReport = m.WantsReport,
                 Pauses = m.Pauses,
             },
+        "Y" when Peer.FetchHistory.Parser.Parse(body) is var m => new FetchHistory(m.Id, new Uid(m.Applied), m.UpTo)
+        {
+            Name = m.Name is { } name ? (name.After, name.Number) : null,
+            Offset = m.Offset,
+            MaxBytes = m.MaxBytes,
+        },
+        "y" when Peer.HistoryPart.Parser.Parse(body) is var m => new HistoryPart(m.Id, m.Bytes.Memory),
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
         "c" => FromProto(Peer.Control.Parser.Parse(body)),

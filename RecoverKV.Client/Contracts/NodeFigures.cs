@@ -105,7 +105,11 @@ internal sealed record NodeFigures
 /// <param name="Revision">The oldest revision that a revert can return to.</param>
 /// <param name="Time">When that was written; null if it is unknown.</param>
 /// <param name="DiskBytes">The size of its history files.</param>
-internal sealed record HistoryFigures(long Revision, DateTimeOffset? Time, long DiskBytes);
+internal sealed record HistoryFigures(long Revision, DateTimeOffset? Time, long DiskBytes)
+{
+    /// <summary>Whether it copies older files from a peer, or has yet to ask for them.</summary>
+    public bool IsCopying { get; init; }
+}
 
 /// <summary>A member whose link is too slow for it to catch up. The rates are in bytes per second.</summary>
 internal sealed record SlowMember(string Node, long LinkRate, long WriteRate)

@@ -348,7 +348,8 @@ internal static class HelpTopics
             code is then 2. Keys with a lease or TTL, such as those of locks, are left out and counted. For disaster
             recovery, use `backup`.
 
-            With --from, the keys come from an archive as they were at any point, and no cluster is needed.
+            With --from, no cluster is needed. The keys come from a backup, from the data directory of a stopped node,
+            or from an archive as they were at any point.
             """,
             "recoverkv dump data.ndjson",
             "recoverkv dump --format csv",

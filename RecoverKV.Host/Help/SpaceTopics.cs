@@ -77,7 +77,8 @@ internal static class SpaceTopics
         "pool ok-to-stop" => new(
             """
             Exits with 0 if the nodes can be stopped together. Otherwise it exits with 1, and lists the spaces that
-            would be left without a quorum or a copy. It covers the default space too.
+            would be left without a quorum or a copy, or are still copying their history files. It covers the default
+            space too.
             """,
             "recoverkv pool ok-to-stop node1 node4"),
         "pool vacate" => new(

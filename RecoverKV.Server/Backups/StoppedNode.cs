@@ -1,6 +1,7 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Common;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.Scan;
@@ -15,7 +16,9 @@ namespace RecoverKV.Server.Backups;
 /// <param name="Owner">Its identity.</param>
 /// <param name="Head">Its checkpoint; null if it has none.</param>
 /// <param name="Events">The number of events in its journal.</param>
-internal sealed record IntactReplica(string Space, string Directory, Identity Owner, CheckpointHead? Head, long Events);
+/// <param name="HistoryRevision">The oldest revision that its history files reach; null if it has none.</param>
+internal sealed record IntactReplica(
+    string Space, string Directory, Identity Owner, CheckpointHead? Head, long Events, long? HistoryRevision);
 
 /// <summary>The data directory of a stopped node, with the key spaces below it, or that of one key space.</summary>
 /// <param name="directory">Its path.</param>
@@ -29,18 +32,16 @@ internal sealed class StoppedNode(string directory)
     /// <exception cref="NodeFailedException">The node is running.</exception>
     public List<SpaceFailure> Verify(Action<IntactReplica> intact, CancellationToken cancellation)
     {
-        SqliteLibrary.Check();
-        using var held = Lock();
+        using var held = Lock("a running node checks its own files");
         List<SpaceFailure> failures = [];
         foreach (var (space, path) in Replicas())
         {
             Try(space, path, () =>
             {
                 using var replica = new StoppedReplica(path);
-                var scan = replica.Scan(cancellation);
-                if (scan.Found is var (file, cause))
-                    throw new NodeFailedException($"{file} is damaged: {cause.OneLine()}");
-                intact(new IntactReplica(space, path, replica.Identity, scan.Head, scan.Events));
+                var scan = ScanIntact(replica, cancellation);
+                var history = replica.VerifyHistory(scan.Head, cancellation);
+                intact(new IntactReplica(space, path, replica.Identity, scan.Head, scan.Events, history));
             });
         }
 
@@ -67,15 +68,48 @@ internal sealed class StoppedNode(string directory)
         }
     }
 
-    private DirectoryLock? Lock()
+    /// <summary>Checks one replica and loads its keys. It changes nothing.</summary>
+    /// <param name="space">Its key space; null for the directory's own.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="NodeFailedException">The node is running, or the replica is missing or damaged.</exception>
+    public KeyValueState Load(string? space, CancellationToken cancellation)
     {
+        using var held = Lock("`dump` without --from reads a running cluster");
+        space ??= OwnSpace();
+        using var replica = new StoppedReplica(Replicas().Where(each => each.Space == space).ToList() switch
+        {
+            [var only] => only.Path,
+            [] => throw new NodeFailedException(
+                $"{directory} has no replica of the key space {space}; it has "
+                + string.Join(", ", Replicas().Select(each => each.Space))),
+            var several => throw new NodeFailedException(
+                $"{directory} has several replicas of the key space {space}; name one of "
+                + string.Join(", ", several.Select(each => each.Path))),
+        });
+        ScanIntact(replica, cancellation);
+        var state = new KeyValueState();
+        replica.Load(state, _ => cancellation.ThrowIfCancellationRequested());
+        return state;
+    }
+
+    private static DiskScan ScanIntact(StoppedReplica replica, CancellationToken cancellation)
+    {
+        var scan = replica.Scan(cancellation);
+        return scan.Found is var (file, cause)
+            ? throw new NodeFailedException($"{file} is damaged: {cause.OneLine()}")
+            : scan;
+    }
+
+    private DirectoryLock? Lock(string alternative)
+    {
+        SqliteLibrary.Check();
         try
         {
             return DirectoryLock.TakeForReading(directory);
         }
         catch (NodeFailedException e)
         {
-            throw new NodeFailedException($"{e.Message} Stop the node first; a running node checks its own files.", e);
+            throw new NodeFailedException($"{e.Message} Stop the node first; {alternative}.", e);
         }
     }
 

@@ -19,8 +19,11 @@ internal readonly record struct Header(
     /// <summary>The newest version that every peer reads, because older nodes cannot connect.</summary>
     internal const int BaseVersion = 9;
 
+    /// <summary>R13: the first version with <see cref="FetchHistory"/>.</summary>
+    internal const int HistoryVersion = 10;
+
     /// <summary>The newest version that is read.</summary>
-    internal const int NewestVersion = BaseVersion;
+    internal const int NewestVersion = HistoryVersion;
 
     /// <summary>Whether the rest of the message can be read.</summary>
     public bool IsReadable => Version is >= OldestVersion and <= NewestVersion;

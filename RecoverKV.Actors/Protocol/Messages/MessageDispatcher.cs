@@ -108,6 +108,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case ProbeReply m: parts.Survey.OnReply(from.Node, m.Number); return;
             case Fetch m: parts.Source.OnFetch(from, m); return;
             case FetchState m: parts.Source.OnFetchState(from, m); return;
+            case FetchHistory or HistoryPart: context.Emit(new Effect.CopyHistory(from.Node, message)); return;
             case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
             case StatePage { Id: StateTransfer.EndId } m:

@@ -53,6 +53,7 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         FetchState m => Is(m.At) && m.After is null or { Answers: >= 0 } && m.MaxBytes >= 0
             && m.Taken is null or >= 0,
         StatePage m => m.Chunk is null || Is(m.Chunk.Totals),
+        FetchHistory m => Is(m.Applied) && Is(m.UpTo) && Is(m.Offset) && m.MaxBytes >= 0,
         Entries m => m.Batches.Length <= Batch.MostRequests && All(m.Batches),
         _ => true,
     };

@@ -116,10 +116,11 @@ internal sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 /// <param name="Binds">R5: whether the round gives a read lease. Only a sequencer of 0.7.0 sets it, for a follower of
 /// 0.5.0 that this node never hears from.</param>
 /// <param name="Rest">R18: the time until the next heartbeat if the view rests; otherwise zero.</param>
+/// <param name="Version">R12: the newest protocol version that the sender reads; 0 from 0.7.0.</param>
 internal sealed record Heartbeat(
     Epoch Epoch, long Round, Uid Committed, long LeaseRun, TimeSpan LeaseFrom, DataMark Agreed = default,
     StateSlice? Slice = null, bool WantsSurvey = false, Exclusion Exclusion = Exclusion.None, bool Binds = false,
-    TimeSpan Rest = default) : PeerMessage(Epoch);
+    TimeSpan Rest = default, int Version = Header.NewestVersion) : PeerMessage(Epoch);
 
 /// <summary>R8: why a member that has caught up is kept out of the in-sync set.</summary>
 internal enum Exclusion
@@ -286,3 +287,23 @@ internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : Peer
     /// <summary>With the id 0: the sender has given up, and no other transfer should begin yet.</summary>
     public bool Pauses { get; init; }
 }
+
+/// <summary>R13: list the history files up to a revision, or send some bytes of one.</summary>
+/// <param name="Id">Identifies the response.</param>
+/// <param name="Applied">The files must reflect all compactions up to this uid.</param>
+/// <param name="UpTo">The last revision that the sender lacks.</param>
+internal sealed record FetchHistory(long Id, Uid Applied, long UpTo) : PeerMessage(Epoch.Zero)
+{
+    /// <summary>A file of the list; null for the list.</summary>
+    public (long After, long Number)? Name { get; init; }
+
+    /// <summary>The first byte of that file to send.</summary>
+    public long Offset { get; init; }
+
+    public int MaxBytes { get; init; }
+}
+
+/// <summary>The response to a <see cref="FetchHistory"/>.</summary>
+/// <param name="Id">That of the request.</param>
+/// <param name="Bytes">The list or a part of the file; empty if there is none.</param>
+internal sealed record HistoryPart(long Id, ReadOnlyMemory<byte> Bytes) : PeerMessage(Epoch.Zero);

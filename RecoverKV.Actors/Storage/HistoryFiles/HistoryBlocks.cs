@@ -19,16 +19,17 @@ internal static class HistoryBlocks
     // More than the head of a block of the smallest changes, each with its own stamp.
     private const int MaxFrameBytes = 64 * BlockBytes;
 
-    /// <summary>Cuts the changes above a revision into blocks. Each is valid until the next one is requested.</summary>
+    /// <summary>Cuts the changes above one revision and up to another into blocks. Each is valid until the next one is
+    /// requested.</summary>
     public static IEnumerable<(BlockHead Head, ReadOnlyMemory<byte>[] Parts)> Encode(
-        CompactedChanges changes, long above)
+        CompactedChanges changes, long above, long upTo = long.MaxValue)
     {
         var (body, kinds, keys) = (new ArrayBufferWriter<byte>(), new List<byte>(), new KeyFilter());
         var after = Math.Max(changes.After, above);
         var last = after;
         foreach (var change in changes.All())
         {
-            if (change.Revision <= above) continue;
+            if (change.Revision <= above || change.Revision > upTo) continue;
             keys.Add(change.Key);
             kinds.Add((byte)change.Kind);
             last = change.Revision;

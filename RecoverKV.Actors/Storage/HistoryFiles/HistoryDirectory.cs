@@ -12,13 +12,13 @@ namespace RecoverKV.Actors.Storage.HistoryFiles;
 /// <remarks>
 /// The files are synced before each checkpoint is committed, and an index then names them with the checkpoint's
 /// uid. A replay repeats what came later. A checkpoint above that uid comes from a peer or from an older release. It
-/// may hide a client's compaction, so the files are deleted.
+/// may hide a client's compaction, so the files are deleted, and those of a peer take their place.
 /// </remarks>
 /// <param name="data">The replica's data directory.</param>
 /// <param name="replica">Its name in the journal.</param>
 /// <param name="disk">The node's space for history.</param>
 /// <param name="warn">Reports a loss.</param>
-internal sealed class HistoryDirectory(string data, string replica, HistoryDisk disk, Action<string> warn)
+internal sealed partial class HistoryDirectory(string data, string replica, HistoryDisk disk, Action<string> warn)
 {
     private const string IndexName = "changes.index";
 
@@ -60,10 +60,10 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
     public void Open(long uid)
     {
         _uid = uid;
-        if (File.Exists(IndexPath) && ReadIndex() is var index && index.Replica == replica && index.Uid >= uid)
+        DropCopy();
+        if (ReadIndex(_path, replica, uid) is var (synced, files))
         {
-            _files = [.. index.Files.Select(f => new HistoryFile(_path, f.Number, f.After, f.Time, f.Last, f.Length))];
-            (_uid, _number) = (index.Uid, _files.LastOrDefault()?.Number ?? 0);
+            (_uid, _files, _number) = (synced, files, files.LastOrDefault()?.Number ?? 0);
             _unsynced = _number + 1;
         }
 
@@ -213,10 +213,17 @@ internal sealed class HistoryDirectory(string data, string replica, HistoryDisk 
         }
     }
 
-    private (string Replica, long Uid, IndexEntry[] Files) ReadIndex()
+    /// <summary>The files that continue a replica's checkpoint at this uid, and up to which uid; null if none do.
+    /// </summary>
+    /// <exception cref="FormatException">The index is damaged.</exception>
+    public static (long Uid, ImmutableList<HistoryFile> Files)? ReadIndex(string path, string replica, long uid)
     {
-        using var file = File.OpenHandle(IndexPath);
+        if (!File.Exists(Path.Combine(path, IndexName))) return null;
+        using var file = File.OpenHandle(Path.Combine(path, IndexName));
         byte[] buffer = [];
-        return HistoryFileCodec.DecodeIndex(HistoryBlocks.ReadFrame(file, 0, ref buffer));
+        var index = HistoryFileCodec.DecodeIndex(HistoryBlocks.ReadFrame(file, 0, ref buffer));
+        if (index.Replica != replica || index.Uid < uid) return null;
+        var files = index.Files.Select(f => new HistoryFile(path, f.Number, f.After, f.Time, f.Last, f.Length));
+        return (index.Uid, [.. files]);
     }
 }

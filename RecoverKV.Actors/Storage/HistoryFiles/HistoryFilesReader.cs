@@ -101,6 +101,18 @@ internal sealed class HistoryFilesReader(IReadOnlyList<HistoryFile> files, Cance
     public long LastRevisionAt(long time) => files.Count == 0 ? 0
         : Stamps().Where(run => run.Stamp.Time > time).Select(run => run.First - 1).FirstOrDefault(files[^1].Last);
 
+    /// <summary>Checks every block.</summary>
+    public void Verify()
+    {
+        foreach (var file in files)
+        {
+            Read(file, (handle, blocks) =>
+            {
+                foreach (var (head, offset) in blocks) HistoryBlocks.Changes(handle, head, offset, ref _buffer);
+            });
+        }
+    }
+
     private IEnumerable<StampRun> Stamps() => files.SelectMany(file =>
     {
         List<StampRun> runs = [];

@@ -2,6 +2,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.HistoryFiles;
 
 namespace RecoverKV.Actors.Storage.Scan;
 
@@ -39,32 +40,57 @@ internal sealed class StoppedReplica : IDisposable
         return scan;
     }
 
-    /// <summary>The memory of the keys and values, as the quota counts it. Only applying the journal tells that, so it
-    /// loads the state, without the checkpoint's key history.</summary>
+    /// <summary>Checks the history files that continue a checkpoint, and returns the oldest revision that they reach;
+    /// null if there are none.</summary>
+    /// <exception cref="NodeFailedException">They are damaged.</exception>
+    public long? VerifyHistory(CheckpointHead? head, CancellationToken cancellation)
+    {
+        var path = HistoryDirectory.Of(_directory);
+        try
+        {
+            // The oldest files may have been evicted.
+            var files = HistoryDirectory.ReadIndex(path, Replica, head?.Base.Applied.Value ?? 0)?.Files
+                .SkipWhile(file => !File.Exists(file.Path)).ToList() ?? [];
+            new HistoryFilesReader(files, cancellation).Verify();
+            return files.FirstOrDefault()?.After;
+        }
+        catch (Exception e) when (e is FormatException or HistoryLostException)
+        {
+            throw new NodeFailedException(
+                $"{(e as HistoryLostException)?.File.Path ?? path} cannot be used: {e.OneLine().TrimEnd('.')}. The "
+                + $"keys are intact; delete {path}, and the node copies the history files of a peer", e);
+        }
+    }
+
+    /// <summary>Loads the checkpoint, without its key history, and applies all entries of the journal.</summary>
+    /// <param name="state">An empty state.</param>
+    /// <param name="loaded">Is told how much is in memory, and may throw.</param>
+    public void Load(KeyValueState state, Action<MemoryUse> loaded)
+    {
+        var store = In(CheckpointFile.Name);
+        var head = File.Exists(store) ? CheckpointReader.LoadWithoutHistory(Connect(store), state, loaded) : null;
+        var options = new ProtocolOptions { Self = Identity.Member, Nodes = [Identity.Member.Node], Run = 1, Seed = 0 };
+        var core = new ReplicaCore(options, head?.Base ?? LogBase.None, state);
+        var journal = Connect(In(JournalFile.Name));
+        foreach (var row in JournalTable.Read(journal, Replica, core.FactCount + 1, long.MaxValue))
+        {
+            core.Replay(row.Fact);
+            loaded(core.MemoryUse);
+        }
+
+        // The last entries are committed too, although no event says so yet.
+        core.Rescue(core.View);
+    }
+
+    /// <summary>The memory of the keys and values, as the quota counts it. Only applying the journal tells that.
+    /// </summary>
     /// <param name="maxBytes">It stops when the state takes more, and returns the size at that point.</param>
     public (long Bytes, bool IsAll) Measure(long maxBytes)
     {
-        var (state, store) = (new KeyValueState(), In(CheckpointFile.Name));
+        var state = new KeyValueState();
         try
         {
-            var head = File.Exists(store) ? CheckpointReader.LoadWithoutHistory(Connect(store), state, Limit) : null;
-            var options = new ProtocolOptions
-            {
-                Self = Identity.Member,
-                Nodes = [Identity.Member.Node],
-                Run = 1,
-                Seed = 0,
-            };
-            var core = new ReplicaCore(options, head?.Base ?? LogBase.None, state);
-            var journal = Connect(In(JournalFile.Name));
-            foreach (var row in JournalTable.Read(journal, Replica, core.FactCount + 1, long.MaxValue))
-            {
-                core.Replay(row.Fact);
-                Limit(core.MemoryUse);
-            }
-
-            // The last entries are committed too, although no event says so yet.
-            core.Rescue(core.View);
+            Load(state, Limit);
             return (state.Bytes, true);
         }
         catch (LimitReachedException)

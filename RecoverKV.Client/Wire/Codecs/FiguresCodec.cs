@@ -90,13 +90,14 @@ internal static class FiguresCodec
         writer.Int(1, history.Revision);
         writer.Int(2, history.Time?.ToUnixTimeSeconds() ?? 0);
         writer.Int(3, history.DiskBytes);
+        writer.Bool(4, history.IsCopying);
         writer.End(mark);
     }
 
     private static HistoryFigures DecodeHistory(ReadOnlyMemory<byte> encoded)
     {
         var m = new WireMessage(encoded);
-        return new HistoryFigures(m.Int(1), HistoryCodec.TimeOf(m.Int(2)), m.Int(3));
+        return new HistoryFigures(m.Int(1), HistoryCodec.TimeOf(m.Int(2)), m.Int(3)) { IsCopying = m.Bool(4) };
     }
 
     private static void Write(WireWriter writer, int field, MemoryFigures memory)

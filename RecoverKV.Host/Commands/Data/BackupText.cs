@@ -19,10 +19,11 @@ internal static class BackupText
 
     public static void Print(Terminal terminal, ParseResult parsed, IntactReplica replica)
     {
-        var (space, directory, owner, head, events) = replica;
+        var (space, directory, owner, head, events, history) = replica;
         var checkpoint = head is null ? "no checkpoint"
             : $"a checkpoint of {head.Totals.Keys} keys at uid {head.Base.Applied}";
-        var text = $"{directory}: intact, with {checkpoint} and {events} journal events";
+        var text = $"{directory}: intact, with {checkpoint} and {events} journal events"
+            + (history is null ? "" : $"; its history files reach back to revision {history}");
         JsonOutput.Print(terminal, parsed, text, json =>
         {
             json.WriteString("space", space);
@@ -32,6 +33,7 @@ internal static class BackupText
             json.WriteNumber("checkpointUid", head?.Base.Applied.Value ?? 0);
             json.WriteNumber("checkpointKeys", head?.Totals.Keys ?? 0);
             json.WriteNumber("events", events);
+            if (history is { } oldest) json.WriteNumber("historyRevision", oldest);
         });
     }
 

@@ -4,13 +4,14 @@ using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Loading;
 using RecoverKV.Host.Records;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point|--from URL] [--prefix P]
+/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point|--from SOURCE] [--prefix P]
 /// [--mixed-revisions] [--include-leased] [--json]</c></summary>
 internal static class DumpCommand
 {
@@ -46,7 +47,9 @@ internal static class DumpCommand
             "Print the result as JSON. Without FILE, it goes to standard error, and the default format is ndjson.");
         var prefix = Arguments.Text("--prefix", "PREFIX", "Export only the keys that start with this text.");
         var from = Arguments.Text(
-            "--from", "URL", "Read an archive instead of a running cluster: s3://BUCKET/PREFIX or a directory.");
+            "--from", "SOURCE",
+            "Read a backup file, a stopped node's data directory, or an archive (s3://BUCKET/PREFIX or a directory) "
+            + "instead of a running cluster.");
         var command = context.NewCommand(
             "dump", "Export all keys and values to a file or standard output",
             (parsed, client, cancellation) => DumpAsync(
@@ -67,15 +70,15 @@ internal static class DumpCommand
         var (point, fromCluster) = (new ArchivePoint(command), (AsynchronousCommandLineAction)command.Action!);
         command.SetAction(async (parsed, cancellation) =>
         {
-            if (parsed.GetValue(from) is not { } url)
+            if (parsed.GetValue(from) is not { } source)
             {
                 point.RefuseAll(parsed, "--from");
                 return await fromCluster.InvokeAsync(parsed, cancellation);
             }
 
             using var progress = new StepProgress(context.Terminal);
-            var (replay, _, _) = await point.ReadAsync(parsed, url, progress, null, cancellation);
-            return await DumpAsync(parsed, (range, ended) => ItemsOf(replay.State, range, ended), cancellation);
+            var records = await StoredRecords.OpenAsync(parsed, source, point, progress, cancellation);
+            return await DumpAsync(parsed, (range, ended) => ItemsOf(records(range), ended), cancellation);
         });
         command.Validators.Add(result =>
         {
@@ -109,12 +112,11 @@ internal static class DumpCommand
         }
     }
 
-    private static IAsyncEnumerable<ScanItem> ItemsOf(
-        KeyValueState state, KeyRange range, CancellationToken cancellation) =>
-        state.Keys.Keys.Within(range, reverse: false).Select(slot =>
+    private static IAsyncEnumerable<ScanItem> ItemsOf(IEnumerable<KeyRecord> records, CancellationToken cancellation) =>
+        records.Select(record =>
         {
             cancellation.ThrowIfCancellationRequested();
-            return StateParts.ItemOf(state.Keys.Keys.Record(slot));
+            return StateParts.ItemOf(record);
         }).ToAsyncEnumerable();
 
     /// <summary>Writes all items, prints the result, and returns the exit code.</summary>

@@ -30,6 +30,7 @@ internal static class LeaveCommands
                     json.WriteBoolean("losesLastCopy", risk.LosesLastCopy);
                     json.WriteNumber("replicas", risk.Replicas);
                     json.WriteNumber("remaining", risk.Remaining);
+                    if (risk.CopiesHistory is { } node) json.WriteString("copiesHistory", node);
                 });
             });
             return risks.Count == 0 ? ExitCode.Done : ExitCode.Negative;

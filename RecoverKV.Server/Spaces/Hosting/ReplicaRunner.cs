@@ -214,10 +214,22 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         var view = led ?? replica.Node.View!;
         if (_seen != (_seen = (space.Version, view.MembershipVersion, view.Nodes.Count))) _sinceChange.Restart();
         if (led is null || Reconciler.NextChange(host.Catalogue.Current, space, led) is not { } change) return;
-        if (change.Action == MembershipAction.Remove && _sinceChange.Elapsed < Changeover) return;
+        if (change.Action == MembershipAction.Remove
+            && (_sinceChange.Elapsed < Changeover || await CopiesHistoryAsync(replica, space, stop)))
+            return;
         if (await replica.Node.Gateway.SendAsync(change, stop)
             is { Status: MembershipStatus.Invalid or MembershipStatus.InUse } refusal)
             _refusals.Report($"Cannot change the members to those of the catalogue (will retry): {refusal.Reason}");
+    }
+
+    // The member that leaves may have the only history files. Followers copy them from the sequencer.
+    private static async Task<bool> CopiesHistoryAsync(HostedSpace sequencer, SpaceRecord space, CancellationToken stop)
+    {
+        var own = (await sequencer.StatusAsync())?.Figures?.History;
+        if (own is not { IsCopying: false, DiskBytes: > 0 }) return own is { IsCopying: true };
+        await using var client = await sequencer.Store.ConnectAsync(Principal.Node, stop);
+        return (await client.GetStatusAsync(stop)).Nodes
+            .Any(node => space.Nodes.Contains(node.Node) && node.Figures is { History.IsCopying: true });
     }
 
     private async Task<bool> TryRetireAsync(CancellationToken stop)

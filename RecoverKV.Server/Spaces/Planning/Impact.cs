@@ -10,7 +10,10 @@ internal static class Impact
 
     /// <summary>The spaces that need these nodes, including the default one.</summary>
     public static List<SpaceRisk> OfStopping(PoolSurvey survey, IReadOnlyCollection<string> nodes) =>
-        Risks(Copies(survey, []).Prepend(CopiesOf(survey, Default, null)), nodes, nodes);
+    [
+        .. Risks(Copies(survey, []).Prepend(CopiesOf(survey, Default, null)), nodes, nodes)
+            .UnionBy(HistoryRisks(survey, nodes), risk => risk.Space),
+    ];
 
     /// <summary>The spaces that need nodes which leave for good. Those that were removed earlier count as gone, even if
     /// they still run. The default space makes its own check, with its smaller quorum.</summary>
@@ -39,6 +42,17 @@ internal static class Impact
            group new SpaceRisk(space.Space, space.Members.Length, left, space.HasQuorum) by space.Space into risks
            select risks.MinBy(risk => risk.Remaining),
     ];
+
+    // A node that stops may lose its history files, and they may be the only ones.
+    private static IEnumerable<SpaceRisk> HistoryRisks(PoolSurvey survey, IReadOnlyCollection<string> nodes) =>
+        from space in survey.Catalogue.Spaces.Values.Prepend(Default)
+        let copies = CopiesOf(survey, space, null)
+        where copies.Members.Intersect(nodes).Any()
+        let left = copies.Copies.Except(nodes).ToList()
+        let reports = survey.ReportsOf(space)
+        from node in left
+        where reports.GetValueOrDefault(node) is { History.IsCopying: true }
+        select new SpaceRisk(space.Name, copies.Members.Length, left.Count, copies.HasQuorum) { CopiesHistory = node };
 
     // A space that is moving needs both the members that it has and those that it is about to have.
     private static IEnumerable<Group> Copies(PoolSurvey survey, Dictionary<Guid, string[]> targets) =>

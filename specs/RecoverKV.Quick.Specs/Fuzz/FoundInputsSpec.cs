@@ -116,7 +116,7 @@ public sealed class FoundInputsSpec
             typeof(HeartbeatAck), typeof(Fetch), typeof(Entries), typeof(Compacted), typeof(FetchState),
             typeof(StatePage), typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply),
             typeof(Confirm), typeof(ConfirmReply), typeof(RequestPromise), typeof(Promise),
-            typeof(Forward), typeof(ForwardReply),
+            typeof(Forward), typeof(ForwardReply), typeof(FetchHistory), typeof(HistoryPart),
         ];
         var types = typeof(PeerMessage).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(PeerMessage)))
             .Except(others).Append(typeof(MemberId)).Append(typeof(ControlCodec.ViewForm)).ToArray();

@@ -171,6 +171,7 @@ internal static class Generators
                 WantsSurvey = p.Item1,
                 Exclusion = (Exclusion)p.Item2,
                 Binds = r % 2 == 0,
+                Version = (int)(r & 15),
             }),
         [typeof(HeartbeatAck)] = Gen.Select(
             AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Bool,
@@ -209,6 +210,13 @@ internal static class Generators
         [typeof(Entries)] =
             Gen.Select(AnEpoch, Number, ABatch.Array[0, 4], PeerMessage (e, i, b) => new Entries(e, i, b)),
         [typeof(Compacted)] = Gen.Select(AnEpoch, Number, AUid, PeerMessage (e, i, u) => new Compacted(e, i, u)),
+        [typeof(FetchHistory)] = Gen.Select(Number, AUid, Number, PeerMessage (i, u, r) => new FetchHistory(i, u, r)
+        {
+            Name = i % 2 == 0 ? null : (r / 2, -(i & 3)),
+            Offset = r / 3,
+            MaxBytes = (int)(i % 1000),
+        }),
+        [typeof(HistoryPart)] = Gen.Select(Number, Bytes, PeerMessage (i, b) => new HistoryPart(i, b)),
         [typeof(FetchState)] = Gen.Select(
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
             PeerMessage (e, i, u, c) => new FetchState(e, i, u, c)

@@ -58,7 +58,7 @@ public class PeerFormSpec
         new Append(new Epoch(7), Batch, new Uid(299)),
         new Appended(new Epoch(7), new Uid(301), new Uid(305)),
         new Commit(new Epoch(7), new Uid(301)),
-        new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9)),
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9), Version: 0),
         new HeartbeatAck(
             new Epoch(7), 12, 0x1234_5678_9abc_def0, TimeSpan.FromHours(9), new Uid(301), new Uid(305), CutOff: true,
             Version: 0),
@@ -106,7 +106,7 @@ public class PeerFormSpec
 
     private static readonly PeerMessage[] Version8 =
     [
-        new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9))
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9), Version: 0)
         {
             WantsSurvey = true,
             Exclusion = Exclusion.Flapping,
@@ -141,10 +141,18 @@ public class PeerFormSpec
             Leases = [new(Two.Node, TimeSpan.FromMilliseconds(70)), new(NodeId.None, TimeSpan.FromSeconds(1))],
         },
         new InstallView(View with { NotesLeases = true }),
-        new Heartbeat(new Epoch(7), 12, new Uid(301), 5, TimeSpan.FromHours(9)) { Binds = true },
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 5, TimeSpan.FromHours(9), Version: 0) { Binds = true },
         new Confirm(5, 3) { Epoch = new Epoch(7), Clock = TimeSpan.FromHours(9), Lease = TimeSpan.FromSeconds(1) },
         new ConfirmReply(new Epoch(7), 5, 3) { Clock = TimeSpan.FromHours(9), Lease = TimeSpan.FromSeconds(1) },
         new ProbeReply(Epoch.Zero, 0) { Clock = TimeSpan.FromHours(9), Uptime = TimeSpan.FromMinutes(2) },
+    ];
+
+    private static readonly PeerMessage[] Version10 =
+    [
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 5, TimeSpan.FromHours(9), Version: 10),
+        new FetchHistory(78, new Uid(250), 40),
+        new FetchHistory(79, new Uid(250), 40) { Name = (12, -1), Offset = 65_536, MaxBytes = 32_768 },
+        new HistoryPart(79, "part"u8.ToArray()),
     ];
 
     private static IEnumerable<Command> Commands()
@@ -214,6 +222,7 @@ public class PeerFormSpec
     [InlineData("peer-v8.txt")]
     [InlineData("peer-v9.txt")]
     [InlineData("peer-v9-read-leases.txt")]
+    [InlineData("peer-v10.txt")]
     public void Messages_of_each_version_are_read_and_written_as_ever(string file)
     {
         var messages = file switch
@@ -223,6 +232,7 @@ public class PeerFormSpec
             "peer-v8.txt" => Version8,
             "peer-v9.txt" => Version9,
             "peer-v9-read-leases.txt" => ReadLeases,
+            "peer-v10.txt" => Version10,
             _ => Transfers,
         };
         if (Environment.GetEnvironmentVariable("RECOVERKV_PEER_OUT") is { Length: > 0 } output)
@@ -264,6 +274,6 @@ public class PeerFormSpec
     public void Every_type_of_message_is_among_them() =>
         Assert.Equal(
             Generators.TypesOf<PeerMessage>().Cast<object[]>().Select(row => ((Type)row[0]).Name).Order(),
-            Messages.Concat(Transfers).Concat(Version8).Concat(Version9).Select(m => m.GetType().Name)
-                .Distinct().Order());
+            Messages.Concat(Transfers).Concat(Version8).Concat(Version9).Concat(Version10)
+                .Select(m => m.GetType().Name).Distinct().Order());
 }

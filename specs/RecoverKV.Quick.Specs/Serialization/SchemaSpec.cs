@@ -20,7 +20,7 @@ public class SchemaSpec
             typeof(Append), typeof(Appended), typeof(Commit), typeof(Heartbeat), typeof(HeartbeatAck), typeof(Fetch),
             typeof(Entries), typeof(Hello), typeof(Compacted), typeof(FetchState), typeof(StatePage),
             typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply), typeof(Forward),
-            typeof(Confirm), typeof(ConfirmReply),
+            typeof(Confirm), typeof(ConfirmReply), typeof(FetchHistory), typeof(HistoryPart),
             typeof(ForwardReply),
         ];
 
@@ -141,6 +141,7 @@ public class SchemaSpec
                     WantsSurvey = m.WantsSurvey,
                     Exclusion = (int)m.Exclusion,
                     Binds = m.Binds,
+                    Version = m.Version,
                 };
             case HeartbeatAck m:
                 return new Peer.HeartbeatAck
@@ -226,6 +227,19 @@ public class SchemaSpec
                 return entries;
             case Compacted m:
                 return new Peer.Compacted { Header = from, Epoch = epoch, Id = m.Id, Checkpoint = m.Checkpoint.Value };
+            case FetchHistory m:
+                return new Peer.FetchHistory
+                {
+                    Header = from,
+                    Id = m.Id,
+                    Applied = m.Applied.Value,
+                    UpTo = m.UpTo,
+                    Name = m.Name is { } name ? new() { After = name.After, Number = name.Number } : null,
+                    Offset = m.Offset,
+                    MaxBytes = m.MaxBytes,
+                };
+            case HistoryPart m:
+                return new Peer.HistoryPart { Header = from, Id = m.Id, Bytes = ByteString.CopyFrom(m.Bytes.Span) };
             case FetchState m:
                 return new Peer.FetchState
                 {
