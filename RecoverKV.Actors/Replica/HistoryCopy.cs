@@ -34,6 +34,9 @@ internal sealed class HistoryCopy(
     /// <summary>Whether a peer may still have to send files.</summary>
     public bool IsActive => _run is not null || _unasked.Count > 0;
 
+    /// <summary>Whether files are arriving, which waits for no peer's own copy.</summary>
+    public bool IsReceiving => _run?.Files is not null;
+
     /// <summary>Heartbeats and their acknowledgements show which peers can serve files.</summary>
     public void Heard(Header header, PeerMessage message)
     {
@@ -60,9 +63,12 @@ internal sealed class HistoryCopy(
     public void Take(NodeId from, HistoryPart part)
     {
         if (_run is not { AskedAt: { } askedAt } run || (from, part.Id) != (run.Peer, _id)) return;
+        run.Requests = 0;
+        // A tick repeats the request.
+        if (part.IsEarly) return;
         var isQuick = ReplicaContext.Now - askedAt < Quick;
         run.PartBytes = Math.Clamp(isQuick ? run.PartBytes * 2 : run.PartBytes / 2, SmallPart, LargePart);
-        (run.AskedAt, run.Requests) = (null, 0);
+        run.AskedAt = null;
         _id++;
         // The peer has no older files, or has deleted this one meanwhile.
         if (part.Bytes.IsEmpty) End(run, mayRetry: run.Files is not null);

@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.Replica;
 /// file waits for one. Only the replica's actor uses it, and hands back each <see cref="HistoryRequests.Step"/>.
 /// </summary>
 internal sealed class HistorySource(
-    ReplicaCore core, DiskHistory history, IActorRef self, Action<NodeId, PeerMessage> send)
+    ReplicaCore core, DiskHistory history, HistoryCopy own, IActorRef self, Action<NodeId, PeerMessage> send)
 {
     private const int MaxReads = 4;
 
@@ -26,6 +26,12 @@ internal sealed class HistorySource(
         if (_reads == MaxReads || core.HasLostData || core.Applied < request.Applied
             || core.State.Compacted < request.UpTo)
             return;
+        if (request.Name is null && own.IsReceiving)
+        {
+            send(peer, new HistoryPart(request.Id, default, IsEarly: true));
+            return;
+        }
+
         _reads++;
         ReadAsync(request, core.RepairSource.BytesFor(request.MaxBytes)).PipeTo(self, success: Reply, failure: e =>
         {

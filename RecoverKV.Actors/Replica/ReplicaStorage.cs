@@ -49,8 +49,8 @@ internal sealed class ReplicaStorage
         DiskSpace = new DiskSpaceMonitor(_core, Checkpoints, folder, quota, context.Host.Runtime, actor.Self, log);
         Reads = new DiskReads(_core, folder, actor.Self, router.Gateway, load, log);
         _incoming = new StateReceiver(_core, _writer, load);
-        _historySource = new HistorySource(_core, History, actor.Self, Send);
         HistoryCopy = new HistoryCopy(_core, History, actor.Self, Send, log);
+        _historySource = new HistorySource(_core, History, HistoryCopy, actor.Self, Send);
         if (settings.Archive is not null) _archive = new ArchiveFeed(_core, folder, Checkpoints, DiskSpace);
         _ = new DiskScanner(folder, settings.ScanInterval, _writer, journal, NodeMetrics.Of(actor.System), log)
             .RunAsync(stopped);

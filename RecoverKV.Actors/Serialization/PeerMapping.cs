@@ -139,7 +139,7 @@ internal static class PeerMapping
             Offset = m.Offset,
             MaxBytes = m.MaxBytes,
         },
-        HistoryPart m => new Peer.HistoryPart { Id = m.Id, Bytes = Protobuf.Wrap(m.Bytes) },
+        HistoryPart m => new Peer.HistoryPart { Id = m.Id, Bytes = Protobuf.Wrap(m.Bytes), IsEarly = m.IsEarly },
         Hello m => new Peer.Hello
         {
             Settings = { m.Settings.Select(s => new Peer.Setting { Name = s.Name, Value = s.Value }) },
@@ -222,7 +222,7 @@ internal static class PeerMapping
             Offset = m.Offset,
             MaxBytes = m.MaxBytes,
         },
-        "y" when Peer.HistoryPart.Parser.Parse(body) is var m => new HistoryPart(m.Id, m.Bytes.Memory),
+        "y" when Peer.HistoryPart.Parser.Parse(body) is var m => new HistoryPart(m.Id, m.Bytes.Memory, m.IsEarly),
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
         "c" => FromProto(Peer.Control.Parser.Parse(body)),

@@ -41,7 +41,7 @@ internal static class StateParts
                 RestoredNodes.Record(await client.ReadViewAsync(consistency, cancellation)));
             // No client resumes its session in a restored cluster, and the cached responses may have compacted values.
             chunk.Part.Sessions.Clear();
-            yield return (info, chunk);
+            yield return (info, chunk with { Totals = info.Totals });
         }
     }
 

@@ -306,4 +306,5 @@ internal sealed record FetchHistory(long Id, Uid Applied, long UpTo) : PeerMessa
 /// <summary>The response to a <see cref="FetchHistory"/>.</summary>
 /// <param name="Id">That of the request.</param>
 /// <param name="Bytes">The list or a part of the file; empty if there is none.</param>
-internal sealed record HistoryPart(long Id, ReadOnlyMemory<byte> Bytes) : PeerMessage(Epoch.Zero);
+/// <param name="IsEarly">The sender is copying files itself, and has no list yet.</param>
+internal sealed record HistoryPart(long Id, ReadOnlyMemory<byte> Bytes, bool IsEarly = false) : PeerMessage(Epoch.Zero);

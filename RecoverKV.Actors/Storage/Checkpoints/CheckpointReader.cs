@@ -26,9 +26,16 @@ internal static class CheckpointReader
         string path, KeyValueState state, bool leavesLog = false, Action<MemoryUse>? loaded = null)
     {
         using var connection = OpenForReading(path);
+        var head = Load(connection, state, loaded);
+        if (leavesLog && head is not null) CheckpointWal.Leave(connection, path);
+        return head;
+    }
+
+    /// <summary>The same on an open connection to a file of a known format.</summary>
+    public static CheckpointHead? Load(SqliteConnection connection, KeyValueState state, Action<MemoryUse>? loaded)
+    {
         if (CheckpointHead.Read(connection) is not { } head) return null;
         Load(connection, head, CheckpointRows.History(connection), state, loaded);
-        if (leavesLog) CheckpointWal.Leave(connection, path);
         return head;
     }
 

@@ -122,7 +122,7 @@ internal sealed class OlderPage(KeyRange range, HistoryQuery query, HistoryPage 
         {
             // Under load, the oldest file is evicted before a long listing reaches it.
             Lost = e;
-            var next = files.FirstOrDefault(file => file.Number > e.File.Number);
+            var next = files.SkipWhile(file => file.Path != e.File.Path).ElementAtOrDefault(1);
             _page = _page with
             {
                 OldestRevision = Math.Min(e.File.Last, _compacted),

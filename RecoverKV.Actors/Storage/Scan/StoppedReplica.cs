@@ -62,13 +62,16 @@ internal sealed class StoppedReplica : IDisposable
         }
     }
 
-    /// <summary>Loads the checkpoint, without its key history, and applies all entries of the journal.</summary>
+    /// <summary>Loads the checkpoint, and applies all entries of the journal.</summary>
     /// <param name="state">An empty state.</param>
     /// <param name="loaded">Is told how much is in memory, and may throw.</param>
-    public void Load(KeyValueState state, Action<MemoryUse> loaded)
+    /// <param name="isExact">False leaves out the key history, so transactions that read it fail.</param>
+    public void Load(KeyValueState state, Action<MemoryUse> loaded, bool isExact = true)
     {
         var store = In(CheckpointFile.Name);
-        var head = File.Exists(store) ? CheckpointReader.LoadWithoutHistory(Connect(store), state, loaded) : null;
+        var head = !File.Exists(store) ? null
+            : isExact ? CheckpointReader.Load(Connect(store), state, loaded)
+            : CheckpointReader.LoadWithoutHistory(Connect(store), state, loaded);
         var options = new ProtocolOptions { Self = Identity.Member, Nodes = [Identity.Member.Node], Run = 1, Seed = 0 };
         var core = new ReplicaCore(options, head?.Base ?? LogBase.None, state);
         var journal = Connect(In(JournalFile.Name));
@@ -90,7 +93,7 @@ internal sealed class StoppedReplica : IDisposable
         var state = new KeyValueState();
         try
         {
-            Load(state, Limit);
+            Load(state, Limit, isExact: false);
             return (state.Bytes, true);
         }
         catch (LimitReachedException)

@@ -229,7 +229,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         if (own is not { IsCopying: false, DiskBytes: > 0 }) return own is { IsCopying: true };
         await using var client = await sequencer.Store.ConnectAsync(Principal.Node, stop);
         return (await client.GetStatusAsync(stop)).Nodes
-            .Any(node => space.Nodes.Contains(node.Node) && node.Figures is { History.IsCopying: true });
+            .Any(node => space.Nodes.Contains(node.Node)
+                && node is { IsServing: true, Figures.History.IsCopying: true });
     }
 
     private async Task<bool> TryRetireAsync(CancellationToken stop)

@@ -216,7 +216,7 @@ internal static class Generators
             Offset = r / 3,
             MaxBytes = (int)(i % 1000),
         }),
-        [typeof(HistoryPart)] = Gen.Select(Number, Bytes, PeerMessage (i, b) => new HistoryPart(i, b)),
+        [typeof(HistoryPart)] = Gen.Select(Number, Bytes, PeerMessage (i, b) => new HistoryPart(i, b, i % 2 == 0)),
         [typeof(FetchState)] = Gen.Select(
             AnEpoch, Number, AUid, Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
             PeerMessage (e, i, u, c) => new FetchState(e, i, u, c)

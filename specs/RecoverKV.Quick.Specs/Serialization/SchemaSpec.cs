@@ -239,7 +239,8 @@ public class SchemaSpec
                     MaxBytes = m.MaxBytes,
                 };
             case HistoryPart m:
-                return new Peer.HistoryPart { Header = from, Id = m.Id, Bytes = ByteString.CopyFrom(m.Bytes.Span) };
+                var part = ByteString.CopyFrom(m.Bytes.Span);
+                return new Peer.HistoryPart { Header = from, Id = m.Id, Bytes = part, IsEarly = m.IsEarly };
             case FetchState m:
                 return new Peer.FetchState
                 {

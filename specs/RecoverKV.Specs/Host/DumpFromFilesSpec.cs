@@ -1,3 +1,5 @@
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Spaces;
 
 namespace RecoverKV.Specs.Host;
@@ -32,11 +34,13 @@ public sealed class DumpFromFilesSpec : IDisposable
     {
         await using var pool = await TestPool.StartAsync(1);
         var (space, data) = (await pool.CreateAsync("shop"), pool["node1"].Settings.Data);
-        await pool.Admin.PutAsync("deleted", "v");
+        var earlier = (await pool.Admin.PutAsync("deleted", "v")).Revision;
         await pool.Admin.PutAsync("saved", "v");
         await pool.Admin.CheckpointAsync("node1");
         await pool.Admin.DeleteAsync("deleted");
-        await pool.Admin.PutAsync("last", "v");
+        // Its replay needs the checkpoint's key history.
+        TransactionOperation read = new TransactionOperation.Read(new() { Range = KeyRange.All, Revision = earlier });
+        await pool.Admin.TransactAsync(new([], [read, new TransactionOperation.Put("last", "v"u8.ToArray())], []));
         await space.PutAsync("item", "v");
         await RefusedAsync("is in use", data);
         await pool["node1"].KillAsync();
