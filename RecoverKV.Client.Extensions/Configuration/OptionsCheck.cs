@@ -8,9 +8,11 @@ namespace RecoverKV.Client.Extensions;
 /// <summary>Lets the live settings try a change on the application's options before it is published. The container
 /// creates one for each type of options that is used, and only those that are bound to configuration take part.
 /// </summary>
-internal sealed class OptionsCheck<
-    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>
-    : IPostConfigureOptions<T>
+[UnconditionalSuppressMessage(
+    "Trimming", "IL2091",
+    Justification = "Only OptionsFactory<T> asks for it, which keeps the constructor. A trimmed application's "
+        + "container refuses an annotation that the service type lacks.")]
+internal sealed class OptionsCheck<T> : IPostConfigureOptions<T>
     where T : class
 {
     public OptionsCheck(IServiceProvider services, IEnumerable<IOptionsChangeTokenSource<T>> bindings)
