@@ -23,7 +23,7 @@ internal sealed partial class HistoryDirectory
 
     /// <summary>Verifies the received file, and puts its changes before all others.</summary>
     /// <param name="received">The peer's description of it.</param>
-    /// <param name="gap">The revisions that are wanted.</param>
+    /// <param name="gap">The missing revisions.</param>
     /// <param name="compacted">Where the history in memory begins.</param>
     /// <returns>What is left of the gap; null if the files no longer begin at its end.</returns>
     /// <exception cref="FormatException">The file is damaged, or does not end at the gap.</exception>
