@@ -407,8 +407,8 @@ internal static class HelpTopics
             Adds a learner and prints the command that starts it. The node may be started before or after. A learner
             does not count toward the quorum, so a mistyped address does no harm: correct it with `member update`.
 
-            With --observer, the node serves clients but never votes, and only its state transfer can slow writes. Use
-            that for a read replica, or for a copy in another region.
+            With --observer, the node serves clients but never votes, and no write waits for it. Use that for a read
+            replica, or for a copy in another region.
             """,
             "recoverkv member add node4 10.0.0.4:4051",
             "recoverkv member add node5 db5.example.com:4051 --wait",
@@ -604,8 +604,14 @@ internal static class HelpTopics
 
             The command also erases the older history files, on a node that is away as soon as it returns.
             `etcdctl compact` does so too, even if it reports that the revision is already compacted.
+
+            No later backup has what was compacted, but its bytes stay on the nodes' disks for a while. With --erase,
+            every member and observer of the key space rewrites its checkpoint and its journal. The command names each
+            node that did not, and exits with code 3; repeat it with the same revision. It does not touch backups, the
+            archive, quarantined or retired files, or freed disk blocks.
             """,
-            "recoverkv compact 1000"),
+            "recoverkv compact 1000",
+            "recoverkv compact 1000 --erase"),
         "backup" => new(
             """
             The backup is a point-in-time snapshot that contains every write acknowledged before the command started.
