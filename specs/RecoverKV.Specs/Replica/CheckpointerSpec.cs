@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
@@ -6,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Protocol;
 using static RecoverKV.Specs.Protocol.Given;
@@ -19,6 +19,7 @@ public sealed class CheckpointerSpec : TestKit
     private readonly DataFolder _folder;
     private readonly TestProbe _writer, _client;
     private readonly CoreKit _kit = CoreKit.Start(2, 3, Journal(View1(1, 2), Batch(1, 1, 300)));
+    private readonly TaskCompletionSource<ReplicaJournal.Rewritten> _rewritten = new();
     private readonly Checkpointer _checkpointer;
 
     public CheckpointerSpec()
@@ -29,9 +30,12 @@ public sealed class CheckpointerSpec : TestKit
         _kit.Receive(1, Beat(1, _kit.Now, 300));
     }
 
-    private Checkpointer Create(CoreKit kit, long writes = 300, long bytes = 1_000_000) => new(
-        kit.Core, _folder, new CheckpointSettings(writes, bytes), _writer, _client,
-        Logging.GetLogger(Sys, this), Uid.Zero, 0);
+    private Checkpointer Create(CoreKit kit, long writes = 300, long bytes = 1_000_000, Uid last = default) => new(
+        kit.Core, _folder, new CheckpointSettings(writes, bytes), _writer, _client, Logging.GetLogger(Sys, this), last,
+        lastKeys: 0)
+    {
+        RewriteJournal = _ => _rewritten.Task,
+    };
 
     protected override void AfterAll()
     {
@@ -40,37 +44,199 @@ public sealed class CheckpointerSpec : TestKit
         _temporary.Dispose();
     }
 
-    // It is asked for parts as long as there are any; what it then says, if anything.
-    private object? HandOver(Checkpointer? checkpointer = null)
+    // Completes the commands in flight as the writer would. Returns the first command that is no part, if any.
+    private object? HandOver(int inFlight = 1)
     {
-        object? next;
-        do
+        for (; inFlight > 0; inFlight--)
         {
-            (checkpointer ?? _checkpointer).Next(_kit.Now);
-            next = _writer.HasMessages ? _writer.ReceiveOne() : null;
+            _checkpointer.Next();
+            for (; _writer.HasMessages; inFlight++)
+                if (_writer.ReceiveOne() is var command and not CheckpointWriter.Write) return command;
         }
-        while (next is CheckpointWriter.Write);
-        return next;
+
+        return null;
     }
 
-    // There is none yet: that is the one of uid 0.
-    private void PeerTakesTheOneBefore() => _kit.Receive(3, new FetchState(E(1), 1, Uid.Zero, null));
-
-    [Fact]
-    public void A_large_delete_that_overruns_it_makes_it_begin_again()
+    private void Begin(CheckpointPurpose purpose = CheckpointPurpose.Save)
     {
-        var keys = _kit.Core.State.Keys;
-        for (var i = 0; i < 40_000; i++) keys.Put($"bulk/{i}", [], 300, 1);
-        _checkpointer.Ask(new CheckpointNode(1), _client);
+        _checkpointer.Ask(new CheckpointNode(1, purpose), _client);
         _checkpointer.Tick(_kit.Now);
         _writer.ExpectMsg<CheckpointWriter.Begin>();
+    }
 
-        for (var i = 0; i < 40_000; i++) keys.Delete(keys.Keys.Find($"bulk/{i}"), 1);
-
-        Assert.InRange(keys.Changed.HeldBytes, 0, 100_000);
-        Assert.Equal(new CheckpointWriter.Begin(After: null, Replaces: true), HandOver());
-        Assert.Equal(keys.Keys.Count, Assert.IsType<CheckpointWriter.Finish>(HandOver()).Head.Totals.Keys);
+    private void AssertReply(long id, bool done)
+    {
+        var reply = _client.ExpectMsg<AdminReply>();
+        Assert.Equal((id, done), (reply.Id, reply.Done));
         Assert.False(_client.HasMessages);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Writes_that_overrun_its_capture_make_it_begin_again(bool deletes)
+    {
+        var keys = _kit.Core.State.Keys;
+        for (var i = 0; i < 4000; i++) keys.Put($"bulk/{i}", new byte[4000], 300, 1);
+        Begin();
+
+        for (var i = 0; i < 4000; i++)
+        {
+            if (deletes) keys.Delete(keys.Keys.Find($"bulk/{i}"), 1);
+            else keys.Put($"bulk/{i}", [], 300, 1);
+        }
+
+        Assert.InRange(keys.Captured.HeldBytes, 0, 100_000);
+        Assert.IsType<CheckpointWriter.Begin>(HandOver());
+        _checkpointer.Next();
+        Assert.Equal(DiskPace.Deferred, _writer.ExpectMsg<CheckpointWriter.Write>().Pace);
+        _writer.ExpectMsg<CheckpointWriter.Write>();
+        var finish = Assert.IsType<CheckpointWriter.Finish>(HandOver(inFlight: 2));
+        Assert.Equal(_kit.Core.State.Totals, finish.Head.Totals);
+        Assert.False(_client.HasMessages);
+        _checkpointer.Done(_kit.Now, new CheckpointWriter.Done(finish.Head, 1));
+        AssertReply(1, true);
+    }
+
+    [Fact]
+    public void It_hurries_once_writes_press_its_capture()
+    {
+        var keys = _kit.Core.State.Keys;
+        for (var i = 0; i < 1000; i++) keys.Put($"z/{i}", new byte[4000], 300, 1);
+        var checkpointer = BeginLarge(100_000);
+        checkpointer.Next();
+        Assert.Equal(DiskPace.Throttled, _writer.ExpectMsg<CheckpointWriter.Write>().Pace);
+
+        for (var i = 0; i < 1000; i++) keys.Put($"z/{i}", [], 300, 1);
+
+        checkpointer.Next();
+        Assert.All(_writer.ReceiveN(2), w => Assert.Equal(DiskPace.Deferred, ((CheckpointWriter.Write)w).Pace));
+    }
+
+    [Fact]
+    public void It_does_not_wait_for_a_peer_that_copies_the_one_before()
+    {
+        MakeOne();
+        _kit.Receive(3, new FetchState(E(1), 1, U(300), null));
+        for (var round = 0; round < 2; round++)
+        {
+            _checkpointer.Tick(_kit.Now);
+            Write(400);
+            _kit.Later(1000);
+            _checkpointer.Tick(_kit.Now);
+            _writer.ExpectMsg<CheckpointWriter.Begin>();
+            Finish();
+        }
+
+        Assert.Equal((U(1100), U(300)), (_kit.Core.Checkpoints.SavedUid, _kit.Core.RepairSource.Receivers.KeptAfter));
+    }
+
+    [Fact]
+    public void A_backup_is_answered_before_the_sync_and_other_requests_after_it()
+    {
+        _checkpointer.Ask(new CheckpointNode(2), _client);
+        Begin(CheckpointPurpose.Backup);
+        var finish = Assert.IsType<CheckpointWriter.Finish>(HandOver());
+        Assert.True(finish.Offers);
+        Assert.False(_client.HasMessages);
+
+        _checkpointer.Offered();
+        AssertReply(1, true);
+
+        _checkpointer.Done(_kit.Now, new CheckpointWriter.Done(finish.Head, 1));
+        AssertReply(2, true);
+    }
+
+    [Fact]
+    public void A_backup_does_not_get_a_checkpoint_that_began_before_its_request_and_does_not_delay_the_next()
+    {
+        Begin(CheckpointPurpose.Backup);
+        Write(100);
+        _checkpointer.Ask(new CheckpointNode(2, CheckpointPurpose.Backup), _client);
+        _checkpointer.Offered();
+        Finish();
+        AssertReply(1, true);
+
+        _checkpointer.Tick(_kit.Now);
+        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Assert.Equal(U(400), Assert.IsType<CheckpointWriter.Finish>(HandOver()).Head.Base.Applied);
+        _checkpointer.Offered();
+        AssertReply(2, true);
+    }
+
+    [Theory]
+    [InlineData("nothing")]
+    [InlineData("write")]
+    [InlineData("damage")]
+    [InlineData("restart")]
+    public void A_backup_writes_no_checkpoint_if_nothing_has_changed(string change)
+    {
+        MakeOne();
+        if (change == "write") Write(100);
+        if (change == "damage") _checkpointer.CheckpointIsDamaged(new FormatException("key k is damaged"));
+        // The checkpoint that a start finds may have an earlier format.
+        var checkpointer = change == "restart" ? Create(_kit, last: U(300)) : _checkpointer;
+
+        checkpointer.Ask(new CheckpointNode(2, CheckpointPurpose.Backup), _client);
+        checkpointer.Tick(_kit.Now);
+
+        if (change == "nothing") AssertReply(2, true);
+        else _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Assert.False(_writer.HasMessages || _client.HasMessages);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_erase_is_answered_only_after_the_journal_has_been_rewritten(bool succeeds)
+    {
+        MakeOne();
+        _kit.Receive(3, new FetchState(E(1), 1, U(300), null));
+        Begin(CheckpointPurpose.Erase);
+        Finish();
+        Assert.Null(_kit.Core.RepairSource.Receivers.KeptAfter);
+        Assert.False(_client.HasMessages);
+
+        _rewritten.SetResult(new ReplicaJournal.Rewritten(succeeds ? null : new IOException("the disk failed")));
+
+        var reply = _client.ExpectMsg<AdminReply>(Poll.Limit);
+        Assert.Equal(succeeds, reply.Done);
+        Assert.EndsWith(succeeds ? CheckpointNode.Erased : "the disk failed", reply.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_failed_one_is_reported_and_tried_again_later_and_the_one_before_stays_in_effect()
+    {
+        MakeOne();
+        Write(100);
+        Begin();
+
+        _checkpointer.Failed(_kit.Now, new IOException("the disk failed"));
+
+        AssertReply(1, false);
+        Assert.EndsWith("the disk failed", _checkpointer.Trouble, StringComparison.Ordinal);
+        Assert.Equal(U(300), _kit.Core.Checkpoints.SavedUid);
+        _checkpointer.Tick(_kit.Now + TimeSpan.FromSeconds(9));
+        Assert.False(_writer.HasMessages);
+        _checkpointer.Tick(_kit.Now + TimeSpan.FromSeconds(10));
+        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Finish();
+        Assert.Equal((U(400), null), (_kit.Core.Checkpoints.SavedUid, _checkpointer.Trouble));
+    }
+
+    [Fact]
+    public void Damage_is_reported_until_a_checkpoint_that_began_after_it_is_durable()
+    {
+        Begin();
+        _checkpointer.CheckpointIsDamaged(new FormatException("key k is damaged"));
+        Finish();
+        Assert.Contains("damaged", _checkpointer.Trouble, StringComparison.Ordinal);
+
+        _checkpointer.Tick(_kit.Now);
+        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Finish();
+
+        Assert.Null(_checkpointer.Trouble);
     }
 
     [Theory]
@@ -79,14 +245,12 @@ public sealed class CheckpointerSpec : TestKit
     public void The_parts_that_wait_for_the_writer_are_counted_and_bounded(int valueBytes, int keys)
     {
         for (var i = 0; i < keys; i++) _kit.Core.State.Keys.Put($"bulk/{i}", new byte[valueBytes], 300, 1);
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Begin();
 
         var waiting = new Queue<long>();
         do
         {
-            _checkpointer.Next(_kit.Now);
+            _checkpointer.Next();
             while (_writer.HasMessages && _writer.ReceiveOne() is CheckpointWriter.Write write)
                 waiting.Enqueue(write.Part.Bytes - write.Part.Sessions.Sum(session => session.Bytes));
             Assert.InRange(_checkpointer.HeldBytes, waiting.Sum(), 10 << 20);
@@ -96,125 +260,42 @@ public sealed class CheckpointerSpec : TestKit
     }
 
     [Fact]
-    public void Deleted_keys_that_wait_for_the_writer_are_counted_once_their_history_is_freed()
+    public void Deleted_keys_that_wait_for_the_writer_are_counted()
     {
         var (state, keys) = (_kit.Core.State, _kit.Core.State.Keys);
         for (var i = 0; i < 2000; i++) keys.Put($"bulk/{i}", new byte[4000], 300, state.Revision);
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
+        Begin();
+
         for (var i = 0; i < 2000; i++) keys.Delete(keys.Keys.Find($"bulk/{i}"), state.Revision);
+
+        Assert.InRange(keys.Captured.HeldBytes, 8_000_000, 9_000_000);
+        _checkpointer.Next();
+        Assert.InRange(keys.Captured.HeldBytes + _checkpointer.HeldBytes, 8_000_000, 9_500_000);
+    }
+
+    [Fact]
+    public void Key_history_that_waits_for_the_writer_is_counted_once_it_is_compacted()
+    {
+        var (state, keys) = (_kit.Core.State, _kit.Core.State.Keys);
+        for (var i = 0; i < 2000; i++) keys.Put("bulk", new byte[4000], 300, state.Revision);
+        Begin();
         Assert.Equal(0, state.CapturedBytes);
 
         keys.History.Compact(state.Revision + 1);
         keys.Sweep(int.MaxValue);
 
         Assert.InRange(state.CapturedBytes, 7_700_000, 8_300_000);
-        _checkpointer.Next(_kit.Now);
-        Assert.InRange(state.CapturedBytes + _checkpointer.HeldBytes, 7_700_000, 9_000_000);
-    }
-
-    [Fact]
-    public void It_waits_until_the_peer_is_in_service()
-    {
-        _checkpointer.Tick(_kit.Now);
-        _kit.Later(1000);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
-        PeerTakesTheOneBefore();
-        Assert.Null(HandOver());
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        Assert.False(_writer.HasMessages);
-        Assert.False(_client.ExpectMsg<AdminReply>().Done);
-        _kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (1, 1), (2, 301))));
-        _kit.DiskCatchesUp();
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Finish>();
-    }
-
-    // The limit is four times the setting. The peer gains on the writers, since there are none.
-    [Theory]
-    [InlineData(6, 0, false)]
-    [InlineData(6, 30_000, true)]
-    [InlineData(30, 0, false)]
-    [InlineData(33, 0, true)]
-    public void The_journal_may_reach_eight_times_its_limit_for_a_peer_that_gains(int times, int stall, bool begins)
-    {
-        var checkpointer = Create(_kit, bytes: _kit.Core.State.AppliedBytes / times);
-        _kit.Tick();
-        PeerTakesTheOneBefore();
-        _kit.Receive(3, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 0 });
-        for (var step = 1; step <= 120; step++)
-        {
-            _kit.Receive(1, Beat(1, _kit.Now, 300));
-            _kit.Receive(3, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 100 * step });
-            _kit.Wait(100);
-            checkpointer.Tick(_kit.Now);
-        }
-
-        _kit.Later(stall);
-        checkpointer.Tick(_kit.Now);
-        Assert.Equal(begins, !checkpointer.IsSettled);
-    }
-
-    [Fact]
-    public void It_does_not_wait_for_a_peer_that_cannot_read_the_one_before_and_is_begun_anew()
-    {
-        _checkpointer.Tick(_kit.Now);
-        _kit.Later(1000);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>(b => Assert.False(b.IsAnew));
-        PeerTakesTheOneBefore();
-        Assert.Null(HandOver());
-        _checkpointer.IsDamaged(new FormatException("key k is damaged"));
-        Assert.Contains("damaged", _checkpointer.Trouble, StringComparison.Ordinal);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>(b => Assert.True(b is { After: null, IsAnew: true }));
         Assert.IsType<CheckpointWriter.Finish>(HandOver());
+        Assert.Equal(0, state.CapturedBytes);
     }
 
     [Fact]
     public void Who_waits_for_this_one_or_the_next_is_told_when_the_replica_stops()
     {
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Begin();
         _checkpointer.Ask(new CheckpointNode(2), _client);
         _checkpointer.Stop();
         Assert.Equal([(1L, false), (2L, false)], _client.ReceiveN(2).Cast<AdminReply>().Select(r => (r.Id, r.Done)));
-    }
-
-    [Fact]
-    public void Who_has_asked_meanwhile_does_not_take_it_away_from_a_backup_that_is_about_to_read_it()
-    {
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
-        _checkpointer.Ask(new CheckpointNode(2), _client);
-        Finish();
-        Assert.True(_client.ExpectMsg<AdminReply>().Done);
-        _checkpointer.Tick(_kit.Now);
-        Assert.False(_writer.HasMessages);
-        // No backup has come.
-        _kit.Later(1000);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
-    }
-
-    [Fact]
-    public void Where_what_changed_cannot_be_written_all_keys_are_at_once()
-    {
-        MakeOne();
-        _kit.Receive(1, Append(1, 301, 400));
-        _kit.DiskCatchesUp();
-        _kit.Receive(1, Beat(1, _kit.Now, 400));
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>(b => Assert.Equal(U(300), b.After));
-        _checkpointer.Failed(_kit.Now, new FormatException("store.db was deleted"));
-        _writer.ExpectMsg<CheckpointWriter.Begin>(b => Assert.Null(b.After));
-        Finish();
-        Assert.True(_client.ExpectMsg<AdminReply>().Done);
     }
 
     [Fact]
@@ -223,9 +304,7 @@ public sealed class CheckpointerSpec : TestKit
         MakeOne();
         _kit.Receive(1, Append(1, 301, 400));
         _kit.Core.DiskTrouble(_kit.Now, "the disk is full");
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
+        Begin();
         Assert.Null(HandOver());
         _checkpointer.Ask(new CheckpointNode(2), _client);
         _checkpointer.Tick(_kit.Now);
@@ -245,9 +324,7 @@ public sealed class CheckpointerSpec : TestKit
 
     private void MakeOne()
     {
-        _checkpointer.Ask(new CheckpointNode(0), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>(b => Assert.Equal(Uid.Zero, b.After));
+        Begin();
         Finish();
         Assert.True(_client.ExpectMsg<AdminReply>().Done);
     }
@@ -268,16 +345,6 @@ public sealed class CheckpointerSpec : TestKit
         checkpointer.Tick(kit.Now);
         Assert.False(_client.ExpectMsg<AdminReply>().Done);
         Assert.False(_writer.HasMessages);
-    }
-
-    [Fact]
-    public void It_does_not_wait_if_somebody_asked_for_it()
-    {
-        _checkpointer.Ask(new CheckpointNode(1), _client);
-        _checkpointer.Tick(_kit.Now);
-        _writer.ExpectMsg<CheckpointWriter.Begin>();
-        PeerTakesTheOneBefore();
-        Assert.IsType<CheckpointWriter.Finish>(HandOver());
     }
 
     private void Write(int count)
@@ -320,8 +387,9 @@ public sealed class CheckpointerSpec : TestKit
         if (goesOn) Write(CheckpointPolicy.QuietWrites);
         _kit.Later(1000);
         checkpointer.Tick(_kit.Now);
-        checkpointer.Next(_kit.Now);
-        Assert.Equal(isThrottled, _writer.ExpectMsg<CheckpointWriter.Write>().IsThrottled);
+        checkpointer.Next();
+        Assert.Equal(
+            isThrottled ? DiskPace.Throttled : DiskPace.Steady, _writer.ExpectMsg<CheckpointWriter.Write>().Pace);
     }
 
     [Fact]
@@ -329,33 +397,10 @@ public sealed class CheckpointerSpec : TestKit
     {
         var checkpointer = BeginLarge(100_000);
         // A damaged file makes a last checkpoint worthwhile.
-        checkpointer.IsDamaged(new FormatException("key k is damaged"));
+        checkpointer.CheckpointIsDamaged(new FormatException("key k is damaged"));
         checkpointer.BeginLast(() => Assert.Fail("stopped before the checkpoint was written"));
-        checkpointer.Next(_kit.Now);
-        Assert.False(_writer.ExpectMsg<CheckpointWriter.Write>().IsThrottled);
-    }
-
-    [Theory]
-    [InlineData(20_000, true)]
-    [InlineData(100_000, false)]
-    public void One_that_falls_behind_keeps_the_room_of_its_log_until_the_load_ends(long writes, bool hurries)
-    {
-        var checkpointer = BeginLarge(writes);
-        Write(CheckpointPolicy.QuietWrites);
-        _kit.Later(1000);
-        checkpointer.Tick(_kit.Now);
-        var finish = Assert.IsType<CheckpointWriter.Finish>(HandOver(checkpointer));
-        Assert.Equal(hurries, finish.Hurries);
-        checkpointer.Done(_kit.Now, new CheckpointWriter.Done(finish.Head, 1));
-        // So that no other one begins, which would see to it.
-        _kit.Receive(3, new FetchState(E(1), 1, finish.Head.Base.Applied, null));
-        checkpointer.Tick(_kit.Now);
-        Assert.False(_writer.HasMessages);
-        _kit.Later(1000);
-        checkpointer.Tick(_kit.Now);
-        checkpointer.Tick(_kit.Now);
-        if (hurries) _writer.ExpectMsg<CheckpointWriter.MoveLog>();
-        Assert.False(_writer.HasMessages);
+        checkpointer.Next();
+        Assert.Equal(DiskPace.Steady, _writer.ExpectMsg<CheckpointWriter.Write>().Pace);
     }
 
     // The writer does all that it was given, and only then the replica hears of it; how many parts each time.
@@ -364,7 +409,7 @@ public sealed class CheckpointerSpec : TestKit
         var turns = new List<int>();
         for (var done = 1; turns.Count < most; turns.Add(done))
         {
-            for (var i = 0; i < done; i++) checkpointer.Next(_kit.Now);
+            for (var i = 0; i < done; i++) checkpointer.Next();
             var given = new List<object>();
             while (_writer.HasMessages) given.Add(_writer.ReceiveOne());
             if (given is [CheckpointWriter.Finish]) break;
@@ -389,7 +434,8 @@ public sealed class CheckpointerSpec : TestKit
     {
         var checkpointer = BeginLarge(10_000);
         Assert.Equal([2, 4, 8], Turns(checkpointer, 3));
-        checkpointer.Failed(_kit.Now, new FormatException("store.db was deleted"));
+        checkpointer.Failed(_kit.Now, new IOException("the disk failed"));
+        checkpointer.Tick(_kit.Now + TimeSpan.FromSeconds(10));
         _writer.ExpectMsg<CheckpointWriter.Begin>();
         Assert.Equal([2, 4, 8], Turns(checkpointer)[..3]);
     }

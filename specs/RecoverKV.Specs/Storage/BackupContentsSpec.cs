@@ -1,12 +1,12 @@
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server;
 using RecoverKV.Specs.Spaces;
 
 namespace RecoverKV.Specs.Storage;
 
-/// <summary>R10: what was compacted is in no later backup, and an interrupted backup delays no other.</summary>
+/// <summary>R10: what was compacted is in no later backup, and nothing waits for a backup.</summary>
 public sealed class BackupContentsSpec : IDisposable
 {
     private const string Secret = "hunter2-hunter2";
@@ -16,7 +16,7 @@ public sealed class BackupContentsSpec : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_compacted_value_is_left_out_although_the_checkpoint_has_it_beside_newer_changes()
+    public async Task A_compacted_value_is_left_out()
     {
         await using var pool = await TestPool.StartAsync(1);
         await pool.Admin.PutAsync("password", Secret);
@@ -44,23 +44,31 @@ public sealed class BackupContentsSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_succeeds_after_the_client_of_an_unfinished_one_has_gone()
+    public async Task An_unfinished_backup_delays_no_checkpoint_and_no_other_backup_and_goes_on_afterwards()
     {
         await using var pool = await TestPool.StartAsync(1);
         for (var i = 0; i < 8; i++) await pool.Admin.PutAsync($"large {i}", new byte[BackupRequest.SmallPart / 2]);
-        await using (var gone = await RecoverKvClient.ConnectAsync(pool.Endpoints, pool.Options))
+        await using var slow = await RecoverKvClient.ConnectAsync(pool.Endpoints, pool.Options);
+        await slow.CheckpointAsync("node1");
+        var first = (await slow.BackupPartAsync("node1", -1, default, default, BackupRequest.SmallPart))!;
+
+        for (var i = 0; i < 8; i++) await pool.Admin.PutAsync($"large {i}", "short");
+        await pool.Admin.CheckpointAsync("node1");
+        await pool.Admin.BackupAsync(_folder.File("backup.rkv"));
+
+        Assert.True(Backup.Verify(_folder.File("backup.rkv")).At.Value > first.At);
+        var chunk = StateCodec.DecodeChunk(first.Part);
+        var (totals, digest) = (chunk.Totals, chunk.Part.ComputeDigest());
+        Assert.NotNull(chunk.Next);
+        while (chunk.Next is { } next)
         {
-            await gone.CheckpointAsync("node1");
-            await gone.BackupPartAsync("node1", -1, default, default, BackupRequest.SmallPart);
-            Assert.Contains("is reading", await RefusalAsync(), StringComparison.Ordinal);
+            var part = (await slow.BackupPartAsync("node1", first.At, StateCodec.Encode(next), default))!;
+            Assert.Equal(first.At, part.At);
+            chunk = StateCodec.DecodeChunk(part.Part);
+            digest += chunk.Part.ComputeDigest();
         }
 
-        // A silent client is awaited for 30 s.
-        using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(15));
-        while (await RefusalAsync() is not null) await Task.Delay(20, soon.Token);
-
-        async Task<string?> RefusalAsync() =>
-            (await Record.ExceptionAsync(() => pool.Admin.BackupAsync(_folder.File("backup.rkv"))))?.Message;
+        Assert.Equal(totals.Digest, digest);
     }
 
     private async Task<bool> HasSecretAsync(RecoverKvClient client, string name)

@@ -1,6 +1,6 @@
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Monitoring;
@@ -32,16 +32,45 @@ public sealed class DiskQuotaSpec : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder.Path, "retired-1"));
         File("retired-1/journal.db", 22 * MiB);
         Assert.Null(room.Look(0));
-        // A checkpoint may take the size of its file twice: in its log, and there.
+        // A checkpoint is written beside the one before, so two must fit.
         Assert.Equal("2MiB of recoverkv.quota.disk are left, and checkpoints may need 3MiB", room.Look(MiB));
-        // What the file has already it does not take once more; but all of it may change.
+        // The existing checkpoint is one of the two.
         System.IO.File.Delete(Path.Combine(_folder.Path, "retired-1", "journal.db"));
         File("store.db", 11 * MiB);
         Assert.Null(room.Look(10 * MiB));
         Assert.NotNull(room.Look(12 * MiB));
     }
 
-    /// <summary>Beside many short ones, long values were taken to be as short as all are on average.</summary>
+    [Fact]
+    public void Replaced_checkpoints_give_way_before_the_disk_counts_as_full_and_the_oldest_first()
+    {
+        var (state, store) = (new KeyValueState(), _folder.File(CheckpointFile.Name));
+        using var open = new OpenCheckpoints(store, TimeProvider.System);
+        var room = new DiskQuota(_folder.Path, 64 * MiB, 1) { Checkpoints = open };
+        state.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
+        for (var i = 1; i <= 3; i++)
+        {
+            state.Apply(state.Applied.Next, Write(1, i, Put($"k{i}", new string('v', i == 1 ? 4 << 20 : 1))));
+            SavedState.Write(store + CheckpointFile.Anew, state);
+            open.Replace(() => CheckpointName.Give(store + CheckpointFile.Anew, store));
+            Assert.NotNull(open.Hold($"reader {i}"));
+        }
+
+        // Two checkpoints of 4 MiB and twice the reserve must fit beside the journal and the replaced files.
+        Assert.Equal((false, "2 3 4"), With(45));
+        Assert.Equal((false, "3 4"), With(47));
+        Assert.Equal((false, "4"), With(51));
+        Assert.Equal((true, "4"), With(56));
+
+        (bool IsFull, string Readable) With(long journal)
+        {
+            File("journal.db", journal * MiB);
+            var isFull = room.Look(new FileInfo(store).Length) is not null;
+            var heads = Enumerable.Range(2, 3).Select(uid => open.Read(U(uid), "peer", file => file.Head));
+            return (isFull, string.Join(' ', heads.OfType<CheckpointHead>().Select(head => head.Base.Applied)));
+        }
+    }
+
     [Theory]
     [InlineData(100, 100)]
     [InlineData(900, 900)]
@@ -57,21 +86,13 @@ public sealed class DiskQuotaSpec : IDisposable
         var (state, random) = (new KeyValueState(), new Random(1));
         state.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
         var store = Path.Combine(_folder.Path, CheckpointFile.Name);
-        for (var round = 1; round <= 4; round++)
-        {
-            for (var i = 1; i <= 500; i++)
-                state.Apply(state.Applied.Next, Write(
-                    1, round * 1000 + i, Put($"{random.Next()}", new string('v', i % 10 == 0 ? longer : shorter))));
-            using var file = CheckpointFile.Open(store);
-            var capture = state.Capture();
-            file.Begin(capture.IsAll);
-            while (capture.Next(100, 100_000) is { } part) file.Write(part);
-            file.Finish(new CheckpointHead(
-                "replica-n1", Guid.Empty, capture.Totals, LogBase.None with { Applied = capture.Uid }));
-        }
+        for (var i = 1; i <= 2000; i++)
+            state.Apply(state.Applied.Next, Write(
+                1, i, Put($"{random.Next()}", new string('v', i % 10 == 0 ? longer : shorter))));
 
-        var (expected, has) = (state.FileBytes, new FileInfo(store).Length);
-        Assert.InRange(has, expected / 3, expected + 16 * CheckpointFile.PageBytes);
+        SavedState.Write(store, state);
+
+        Assert.InRange(new FileInfo(store).Length, state.FileBytes / 2, state.FileBytes);
     }
 
     [Fact]
@@ -134,7 +155,7 @@ public sealed class DiskQuotaSpec : IDisposable
     [Fact]
     public void What_a_checkpoint_writes_during_a_check_is_no_longer_needed()
     {
-        var room = new DiskQuota(_folder.Path, null, 1) { Shared = new SharedVolume(_ => File("store.db-wal", MiB)) };
+        var room = new DiskQuota(_folder.Path, null, 1) { Shared = new SharedVolume(_ => File("store.db.anew", MiB)) };
 
         Assert.EndsWith("may need 80MiB", room.Look(40 * MiB, 64 * MiB), StringComparison.Ordinal);
     }
@@ -148,7 +169,5 @@ public sealed class DiskQuotaSpec : IDisposable
             claimed(forCheckpoint());
             return null;
         }
-
-        public bool WouldEvict(long bytes) => throw new NotSupportedException();
     }
 }

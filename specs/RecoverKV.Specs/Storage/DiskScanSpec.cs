@@ -4,11 +4,12 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.Scan;
-using RecoverKV.Client;
 using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Host;
+using StateKind = RecoverKV.Actors.State.StateKind;
 
 namespace RecoverKV.Specs.Storage;
 
@@ -24,6 +25,9 @@ public sealed class DiskScanSpec : IDisposable
 
     [Theory]
     [InlineData("store.db", "saved-7-")]
+    [InlineData("store.db", "SQLite format")]
+    [InlineData("store.db", "replica-")]
+    [InlineData("store.db", "rkv-end7")]
     [InlineData("journal.db", "later-7-")]
     [InlineData("journal.db", "last-event")]
     [InlineData("journal.db", null)]
@@ -97,9 +101,7 @@ public sealed class DiskScanSpec : IDisposable
             await File.WriteAllBytesAsync(file, bytes);
         }
 
-        var store = Path.Combine(data, "store.db");
-        using (var connection = JournalFile.Connect(store, pooling: false))
-            JournalFile.Execute(connection, "DELETE FROM blocks WHERE id = (SELECT MAX(id) FROM blocks)");
+        LoseLastKeys(Path.Combine(data, "store.db"));
         Assert.Contains("do not match its header", (await VerifyAsync(data)).Error, StringComparison.Ordinal);
     }
 
@@ -197,6 +199,19 @@ public sealed class DiskScanSpec : IDisposable
         var places = Enumerable.Range(0, bytes.Length).Where(at => bytes.AsSpan(at).StartsWith(wanted)).ToList();
         Assert.NotEmpty(places);
         foreach (var at in places) RandomAccess.Write(file, "?"u8, at);
+    }
+
+    // Appends an index that lacks one part. Every checksum is still right.
+    private static void LoseLastKeys(string store)
+    {
+        byte[] index;
+        using (var file = PartFile.OpenIfCurrent(store)!)
+        {
+            var parts = Enum.GetValues<StateKind>().SelectMany(file.PartsOf).OrderBy(part => part.Offset);
+            index = PartFormat.EndOf(file.Head, parts.Except([file.PartsOf(StateKind.Keys)[^1]]), file.Length);
+        }
+
+        File.AppendAllBytes(store, index);
     }
 
     private static async Task<CommandRun> VerifyAsync(string data, params string[] options)

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.State.Capture;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.State;
 using static RecoverKV.Specs.State.StateKit;
@@ -28,15 +28,7 @@ public sealed class IncomingCheckpointSpec : TestKit
         for (var i = 0; i < 300; i++) _peer.Run(APut($"k{i % 120}", $"value {i}", i % 3 == 0 ? Lease : 0));
         for (var i = 0; i < 200; i++) _peer.Put($"long/{i}", new string('v', i == 100 ? 50_000 : 5 * i));
         _peer.Run(ADelete("k5"));
-        var capture = _peer.State.Capture();
-        _head = new CheckpointHead("replica", Guid.Empty, capture.Totals, LogBase.None with { Applied = capture.Uid });
-        using (var file = CheckpointFile.Open(_folder.File("peer.db")))
-        {
-            file.Begin(all: true);
-            while (capture.Next(50, 10_000) is { } part) file.Write(part);
-            file.Finish(_head);
-        }
-
+        _head = SavedState.Write(_folder.File("peer.db"), _peer.State);
         _setup = new CheckpointSetup(_folder.File(JournalFile.Name), () =>
         {
             _states++;
@@ -123,16 +115,19 @@ public sealed class IncomingCheckpointSpec : TestKit
         AssertInstalls(readsFile: true);
     }
 
-    [Fact]
-    public void Another_run_resumes_after_the_last_part_that_was_written()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(7)]
+    public void Another_run_resumes_after_the_last_part_that_is_intact(int lostBytes)
     {
         Assert.Null(Send(Chunks()[..3]));
         Watch(_writer);
         Sys.Stop(_writer);
         ExpectTerminated(_writer, Poll.Limit);
+        File.WriteAllBytes(Incoming, File.ReadAllBytes(Incoming)[..^lostBytes]);
         _writer = Start();
 
-        Assert.Null(Send(Chunks(20_000, CheckpointReader.Progress(Incoming)!.After), begins: false));
+        Assert.Null(Send(Chunks(20_000, IncomingCheckpoint.Progress(Incoming)!.After), begins: false));
 
         AssertInstalls(readsFile: true);
     }
@@ -146,7 +141,7 @@ public sealed class IncomingCheckpointSpec : TestKit
     [InlineData("history", long.MaxValue)]
     public void A_state_that_differs_is_deleted_and_the_next_attempt_succeeds(string fault, long memory)
     {
-        var chunks = Chunks();
+        var chunks = Chunks(inRows: false);
         var keys = chunks[1].Part.Keys;
         if (fault == "value") keys[0] = keys[0] with { Value = "other"u8.ToArray() };
         else if (fault == "key") keys.RemoveAt(0);
@@ -167,19 +162,13 @@ public sealed class IncomingCheckpointSpec : TestKit
         _folder.Dispose();
     }
 
-    private IActorRef Start() =>
-        ChildActorOf(Props.Create(() => new CheckpointWriter(_setup.Store, "replica", _setup)));
+    private IActorRef Start() => ChildActorOf(Props.Create(
+        () => new CheckpointWriter(_setup.Store, new OpenCheckpoints(_setup.Store, TimeProvider.System), _setup)));
 
     private List<StateChunk> Chunks(int bytes = 2000, StateCursor? after = null, bool inRows = true)
     {
-        var chunks = new List<StateChunk>();
-        do
-        {
-            var part = CheckpointReader.Part(_folder.File("peer.db"), null, after, bytes, inRows);
-            chunks.Add(StateCodec.DecodeChunk(StateCodec.Encode(part!.Value.Chunk)));
-        }
-        while ((after = chunks[^1].Next) is not null);
-        return chunks;
+        using var file = CheckpointFile.Open(_folder.File("peer.db"));
+        return [.. file.Chunks(after, bytes, inRows).Select(chunk => StateCodec.DecodeChunk(StateCodec.Encode(chunk)))];
     }
 
     private Exception? Send(List<StateChunk> chunks, bool begins = true, long memory = long.MaxValue)

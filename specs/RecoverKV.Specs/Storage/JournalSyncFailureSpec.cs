@@ -134,8 +134,7 @@ public sealed class JournalSyncFailureSpec : IDisposable
     public void Every_kind_of_connection_asks_macOS_to_flush_the_cache_of_the_drive()
     {
         using var reader = JournalFile.Connect(Database, pooling: false);
-        using var store = CheckpointReader.Connect(_folder.File(CheckpointFile.Name), SqliteOpenMode.ReadWriteCreate);
-        foreach (var connection in new[] { _writer, reader, store })
+        foreach (var connection in new[] { _writer, reader })
         {
             Assert.Equal(1L, JournalFile.Scalar(connection, "PRAGMA fullfsync"));
             Assert.Equal(1L, JournalFile.Scalar(connection, "PRAGMA checkpoint_fullfsync"));

@@ -3,7 +3,6 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Commands;
 using RecoverKV.Server;
 using RecoverKV.Specs.Fronts;
 using RecoverKV.Specs.Network;
@@ -32,9 +31,7 @@ public sealed class SurvivingUsersSpec : IDisposable
         await RunAsync("first", ["a"], async (root, nodes) =>
         {
             await AssertUserAsync("alice", nodes);
-            using var file = CheckpointFile.Open(backup);
-            await foreach (var (part, chunk) in StateParts.ReadAsync(root, null, default))
-                StateParts.Save(file, part, chunk);
+            await root.BackupAsync(backup);
         });
 
         // The journals of a restored cluster have no entries, so a node without data must copy the state.

@@ -1,6 +1,6 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
@@ -22,11 +22,7 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     private string WriteBackup(string directory)
     {
         var path = Path.Combine(directory, "backup.rkv");
-        State.AbandonCapture();
-        var capture = State.Capture();
-        using var file = CheckpointFile.Open(path);
-        while (capture.Next(50, 10_000) is { } part) file.Take(State.Applied, part);
-        Backup.Finish(file, new BackupInfo(Guid.NewGuid(), State.Applied, capture.Totals, 8 << 20));
+        Backup.Write(path, State, new BackupInfo(Guid.NewGuid(), State.Applied, State.Totals, 8 << 20));
         return path;
     }
 
@@ -82,9 +78,10 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     public void Checkpoints_are_written_where_sync_file_range_is_not_available(int error)
     {
         using var failing = new FailingSyncs((call, _) => call == FileSync.Call.Range, error);
-        Save();
+        Do(Put("large", new string('v', 1 << 20)));
+        var backup = WriteBackup(Folder.Path);
         Assert.NotEqual(0, failing.Failures);
-        Assert.Equal(State.Digest, Load().State.Digest);
+        Assert.Equal(State.Digest, Backup.Verify(backup).Totals.Digest);
     }
 
     [LinuxFact]
@@ -96,15 +93,29 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     });
 
     [LinuxFact]
-    public void A_checkpoint() => FailsWithEachSync(directory =>
+    public void A_backup()
     {
-        State.AbandonCapture();
-        using var file = CheckpointFile.Open(Path.Combine(directory, CheckpointFile.Name));
-        Save(file);
-    });
+        Do(Put("large", new string('v', 1 << 20)));
+        FailsWithEachSync(directory => WriteBackup(directory));
+    }
 
-    [LinuxFact]
-    public void A_backup_or_a_state_transfer() => FailsWithEachSync(directory => WriteBackup(directory));
+    [LinuxTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_state_transfer(bool hurries)
+    {
+        Do(Put("large", new string('v', 1 << 20)));
+        var head = SavedState.Write(Store, State);
+        using var source = CheckpointFile.Open(Store);
+        FailsWithEachSync(directory =>
+        {
+            var path = Path.Combine(directory, CheckpointFile.Name + CheckpointFile.Incoming);
+            using var file = new IncomingCheckpoint(CheckpointBuilder.Create(path, State.Applied), null);
+            foreach (var chunk in source.Chunks(null, 10_000))
+                file.Add(new CheckpointWriter.Take(State.Applied, false, chunk, hurries));
+            file.Finish(head);
+        });
+    }
 
     [LinuxTheory]
     [InlineData(false)]
@@ -113,7 +124,7 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     {
         var backup = WriteBackup(Folder.Path);
         FailsWithEachSync(
-            directory => Backup.Restore(backup, Backup.Verify(backup), directory, ["n1"], 0, hurries: hurries));
+            directory => Backup.Restore(backup, Backup.Verify(backup), directory, ["n1"], default, hurries: hurries));
     }
 
     [LinuxFact]
@@ -126,15 +137,6 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     [LinuxFact]
     public void Creating_certificates() =>
         FailsWithEachSync(directory => CertificateFolder.Open(directory).MakeClient("client", 1));
-
-    [LinuxFact]
-    public void A_start_does_not_trust_a_checkpoint_whose_log_cannot_be_synced()
-    {
-        using var file = CheckpointFile.Open(Store);
-        using var failing = new FailingSyncs((_, path) => path == Store + "-wal");
-        Assert.Throws<SyncFailedException>(() => Save(file));
-        Assert.Throws<SyncFailedException>(() => CheckpointReader.Load(Store, new KeyValueState(), leavesLog: true));
-    }
 
     [LinuxFact]
     public async Task A_dump_that_cannot_be_synced_leaves_the_old_file()
