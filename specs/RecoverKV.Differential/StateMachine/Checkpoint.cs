@@ -10,8 +10,6 @@ namespace RecoverKV.Differential.StateMachine;
 internal sealed class Checkpoint(Func<KeyValueState> newState)
 {
     private readonly List<WriteRequest> _since = [];
-
-    // What the last one has: the next one has only what changed.
     private StateRecords _records = new();
     private StateCapture? _capture;
 
@@ -21,7 +19,7 @@ internal sealed class Checkpoint(Func<KeyValueState> newState)
     {
         _since.Clear();
         _capture = state.Capture();
-        if (_capture.IsAll) _records = new StateRecords();
+        _records = new StateRecords();
     }
 
     /// <summary>The state has applied this.</summary>
@@ -35,7 +33,7 @@ internal sealed class Checkpoint(Func<KeyValueState> newState)
     {
         if (_capture!.Next(2, 100) is { } part)
         {
-            _records.Take(part);
+            _records.TakeCaptured(part);
             return null;
         }
 

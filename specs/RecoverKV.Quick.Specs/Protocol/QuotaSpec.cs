@@ -152,11 +152,11 @@ public sealed class QuotaSpec
     public void What_a_checkpoint_has_room_for_counts_with_every_write()
     {
         var kit = Sequencer(log: 1);
-        kit.DiskRoom(null, most: 2 * PageUse.MaxTimes * KeyBytes).Nothing();
+        kit.DiskRoom(null, most: kit.Core.State.FileBytes + 2 * KeyBytes).Nothing();
         kit.Submit(Ann, R(2), R(3));
         kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, InFlight));
         kit.AllAcknowledge(3);
-        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes);
+        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes - 1);
         kit.Submit(Bob, R(4)).Exactly(Refuses(
             Bob, R(4), WriteStatus.Full, "the disk of n1 is full: a larger checkpoint would not fit"));
         kit.Submit(Ann, Delete(5));
@@ -199,7 +199,7 @@ public sealed class QuotaSpec
     {
         var kit = Sequencer(log: 9);
         kit.Run(120, 9, 2, 3);
-        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes);
+        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes - 1);
         Assert.False(kit.Core.IsDiskFull);
         kit.Submit(Ann, R(10));
         Assert.True(kit.Core.IsDiskFull);
@@ -214,7 +214,7 @@ public sealed class QuotaSpec
     public void A_disk_that_is_small_beside_the_memory_is_not_full_for_that()
     {
         var kit = Sequencer(log: 1, options: Quota(1L << 40));
-        kit.DiskRoom(null, most: 100 * PageUse.MaxTimes * KeyBytes).Nothing();
+        kit.DiskRoom(null, most: 100 * KeyBytes).Nothing();
         Assert.Null(kit.Trouble);
         kit.DiskRoom(null, most: kit.Core.State.FileBytes - 1).Nothing();
         Assert.Contains("a larger checkpoint would not fit", kit.Trouble, StringComparison.Ordinal);

@@ -107,7 +107,7 @@ public sealed class TransfersSpec
     public void R10_a_transfer_has_ended_for_an_earlier_sender_and_after_a_failure()
     {
         var (kit, query, ended) = (Begun(), new StatePage(E(1), 0, null), new FetchState(E(1), 0, Uid.Zero, null));
-        kit.Receive(1, query).Exactly(To(1, ended with { Taken = 0 }));
+        kit.Receive(1, query).Exactly(To(1, ended with { At = U(2), Taken = 0 }));
         kit.Receive(2, query).Exactly(To(2, ended));
         kit.Receive(1, Page(3, At("a")));
         Take(kit, isWritten: false);
@@ -121,7 +121,7 @@ public sealed class TransfersSpec
         var (kit, query) = (Begun(), new StatePage(E(1), 0, null) { WantsReport = true });
         var part = new StatePart { Keys = { new KeyRecord(new byte[2], new byte[98], default) } };
         kit.Receive(1, new StatePage(E(1), 3, new StateChunk(part, At("a"), Totals)));
-        kit.Receive(1, query).Exactly(To(1, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 100 }));
+        kit.Receive(1, query).Exactly(To(1, new FetchState(E(1), 0, U(2), null) { Taken = 100 }));
         Take(kit);
         kit.Receive(1, new StatePage(E(1), 4, null));
 
@@ -149,7 +149,7 @@ public sealed class TransfersSpec
     public void R10_an_installed_state_still_needs_its_sender_and_another_transfer_is_a_warning()
     {
         var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), before: core => core.StateInstalled());
-        var report = To(1, new FetchState(E(1), 0, Uid.Zero, null) { Taken = 0 });
+        var report = To(1, new FetchState(E(1), 0, U(2), null) { Taken = 0 });
         kit.Receive(1, new StatePage(E(1), 0, null)).Exactly(report);
         kit.Receive(1, Beat(1, kit.Now, 9));
         kit.Receive(1, new StatePage(E(1), 0, null)).Exactly(report);
@@ -412,33 +412,29 @@ public sealed class TransfersSpec
         kit.Receive(3, new FetchState(E(1), 6, U(2999), null)).Exactly(To(3, new StatePage(E(1), 6, null)));
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null)).Exactly(
             new Effect.ServeState(Node(3), new FetchState(E(1), 7, U(3000), null)));
-        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        kit.Core.RepairSource.Receivers.Sent(Node(3), 1, isLastPart: true);
-        // A client's checkpoint or backup waits only while the peer is at work, because it may never become in-sync.
-        Assert.True(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
-        kit.Later(30_000);
-        Assert.False(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
-        kit.Later(269_000);
-        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        // As long as it asks for what came behind the checkpoint, that must stay in the log.
+        var receivers = kit.Core.RepairSource.Receivers;
+        Uid? KeptAfter(int milliseconds)
+        {
+            kit.Later(milliseconds);
+            kit.Tick();
+            return receivers.KeptAfter;
+        }
+
+        receivers.Sent(Node(3), 1, isLastPart: true);
+        Assert.Equal(U(3000), KeptAfter(299_000));
+        // As long as it asks for entries that are only in the journal, they must stay there.
         kit.Receive(3, new Fetch(E(1), 8, new UidRange(forget.To + 1, U(3000))));
-        Assert.True(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
-        kit.Later(299_000);
+        Assert.Equal(U(3000), KeptAfter(299_000));
         // A peer that has caught up, and only lacks a recent entry, does not extend the time.
         kit.Receive(3, new Fetch(E(1), 9, Range(3001, 3001)));
-        kit.Core.RepairSource.Receivers.Sent(Node(3), 1);
-        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        // Where the disk is full, a new checkpoint makes room.
-        kit.Core.DiskRoom(kit.Now, "full");
-        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        kit.Core.DiskRoom(kit.Now, null);
-        kit.Later(2_000);
-        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        // Once it is in service it needs the log behind the checkpoint no more.
+        receivers.Sent(Node(3), 1);
+        Assert.Equal(U(3000), KeptAfter(0));
+        Assert.Null(KeptAfter(2000));
+        // Once it is in-sync it needs them no more.
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null));
-        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
+        Assert.Equal(U(3000), KeptAfter(0));
         kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (1, 1), (2, 3001))));
-        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
+        Assert.Null(KeptAfter(0));
         // What is behind is in the journal as before.
         Assert.IsType<Effect.ServeFromJournal>(
             Assert.Single(kit.Receive(3, new Fetch(E(1), 8, new UidRange(forget.To.Next, forget.To.Next)))));

@@ -180,7 +180,6 @@ internal static class Generators
                 new HeartbeatAck(e, r, n, c, u, h, o, (Lack)l.Item1, l.Item2, l.Item3)
                 {
                     LeadCost = l.Item4,
-                    WriteRate = n,
                     SlowUplink = r,
                     IsReceiving = !o,
                     HasSlowSyncs = n % 2 == 0,

@@ -162,7 +162,6 @@ public class SchemaSpec
                     Version = m.Version,
                     LeadCost = m.LeadCost.Ticks,
                     UsesShortLease = true,
-                    WriteRate = m.WriteRate,
                     SlowUplink = m.SlowUplink,
                     IsReceiving = m.IsReceiving,
                     HasSlowSyncs = m.HasSlowSyncs,

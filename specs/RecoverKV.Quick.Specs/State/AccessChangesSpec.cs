@@ -97,7 +97,7 @@ public sealed class AccessChangesSpec
     [Fact]
     public void Each_change_is_in_the_digest_and_in_the_next_capture()
     {
-        var (checkpoint, digests) = (new MemoryCheckpoint(), new HashSet<ulong>());
+        var digests = new HashSet<ulong>();
         Action[] changes =
         [
             () => _kit.SessionOf(Ann),
@@ -109,9 +109,7 @@ public sealed class AccessChangesSpec
         {
             change();
             Assert.True(digests.Add(_kit.State.Digest));
-            var capture = _kit.State.Capture();
-            checkpoint.Save(capture);
-            var restored = checkpoint.Restore(capture, new KeyValueState());
+            var restored = MemoryCheckpoint.Restore(_kit.State.Capture(), new KeyValueState());
             Assert.Equal(_kit.State.Access.Records.Values, restored.Access.Records.Values);
             Assert.True(restored.Sessions.IsOwnedBy(_kit.SessionOf(Ann), restored.Access.Users["ann"].Id));
         }

@@ -2,6 +2,8 @@ using CsCheck;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation.Bugs;
+using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.State;
@@ -9,16 +11,11 @@ namespace RecoverKV.Specs.State;
 /// <summary>R10: a capture is the state at one uid, however much is written while it is handed over.</summary>
 public sealed class CaptureSpec
 {
+    private const int PartKeys = 10;
+    private static readonly string Large = new('v', 50_000);
     private static readonly SessionLimits Few = new() { Sessions = 3, AnswersPerSession = 2 };
 
-    private readonly KeyValueState _state;
-    private readonly MemoryCheckpoint _checkpoint = new();
-
-    public CaptureSpec() : this(100)
-    {
-    }
-
-    private CaptureSpec(int maxRemoved) => _state = new KeyValueState(Few, maxRemoved: maxRemoved);
+    private readonly KeyValueState _state = new(Few);
 
     private static WriteRequest Open => WriteRequestCodec.Create(0, 1, 0, []);
 
@@ -50,12 +47,10 @@ public sealed class CaptureSpec
     [Fact]
     public void What_is_restored_is_the_state_at_the_captures_uid_and_goes_on_like_it() =>
         // Each round: what is written before the capture, while it is handed over, and whether it is given up midway.
-        Gen.Select(
-            Gen.OneOf(Gen.Const(0), Gen.Int[1, 3], Gen.Const(100)),
-            Gen.Select(AnyRequest.Array[0, 30], AnyRequest.Array[0, 30], Gen.Int[0, 9]).Array[1, 5]).Sample(
-            (maxRemoved, rounds) =>
+        Gen.Select(AnyRequest.Array[0, 30], AnyRequest.Array[0, 30], Gen.Int[0, 9]).Array[1, 5].Sample(
+            rounds =>
             {
-                var spec = new CaptureSpec(maxRemoved);
+                var spec = new CaptureSpec();
                 spec.Apply(Open);
                 foreach (var (before, meanwhile, giveUp) in rounds)
                 {
@@ -87,8 +82,7 @@ public sealed class CaptureSpec
                         continue;
                     }
 
-                    spec._checkpoint.Save(capture, parts);
-                    var restored = spec._checkpoint.Restore(capture, new KeyValueState(Few));
+                    var restored = MemoryCheckpoint.Restore(capture, parts, new KeyValueState(Few));
                     Assert.Equal(
                         expected, (restored.Applied, restored.Revision, restored.Digest, (long)restored.Count));
                     Assert.Equal(sessions, (restored.Sessions.Count, restored.Sessions.Bytes));
@@ -105,30 +99,27 @@ public sealed class CaptureSpec
             iter: 1000);
 
     [Fact]
-    public void A_capture_has_what_changed_since_the_one_before_and_all_after_one_that_was_given_up()
+    public void Every_capture_has_all_keys_however_the_one_before_has_ended()
     {
-        Apply(Open);
-        for (var i = 0; i < 10; i++) Apply(Write(1, i + 1, Put($"k{i}", "v")));
-        Assert.Equal(10, Keys(_state.Capture()));
-        Assert.Equal(0, Keys(_state.Capture()));
-        Apply(Write(1, 11, Put("k3", "w"), new WriteOperation(OperationKind.Delete, "k4", default)));
-        Assert.Equal(1, Keys(_state.Capture()));
+        Fill(10, "v");
+        Assert.Equal(Names(10), NamesIn(Rest(_state.Capture())));
+        Assert.Equal(Names(10), NamesIn(Rest(_state.Capture())));
         _ = _state.Capture().Next(1, 1000);
+        Delete(9);
+        Assert.Equal(Names(9), NamesIn(Rest(_state.Capture())));
+        _ = _state.Capture().Next(1, 1000);
+        Delete(8);
         _state.AbandonCapture();
-        var all = _state.Capture();
-        Assert.True(all.IsAll);
-        Assert.Equal(9, Keys(all));
-        Assert.False(_state.Capture().IsAll);
+        Assert.Equal(Names(8), NamesIn(Rest(_state.Capture())));
     }
 
     [Fact]
-    public void To_begin_a_capture_of_all_takes_no_copy_of_the_leases_and_it_has_those_that_end_meanwhile()
+    public void To_begin_a_capture_takes_no_copy_of_the_leases_and_it_has_those_that_end_meanwhile()
     {
         const int leases = 20_000;
         void Do(Command command) => Apply(WriteRequestCodec.Create(1, _state.Applied.Value, 0, [], command: command));
         Apply(Open);
         for (var id = 1; id <= leases; id++) Do(new GrantLease(id, 1000));
-        _state.AbandonCapture();
         var before = GC.GetAllocatedBytesForCurrentThread();
         var capture = _state.Capture();
         var captured = capture.Next(PartKeys, 1000)!.Leases;
@@ -159,49 +150,140 @@ public sealed class CaptureSpec
     }
 
     [Fact]
-    public void Keys_that_are_put_again_before_their_turn_come_in_their_order_as_they_were()
+    public void Keys_that_are_overwritten_deleted_or_created_before_their_turn_come_in_order_as_they_were() =>
+        Gen.Select(Gen.Int[1, 7], Gen.Select(Gen.Int[0, 59], Gen.Bool).Array[0, 8].Array[0, 30]).Sample(
+            (partKeys, steps) =>
+            {
+                var spec = new CaptureSpec();
+                spec.Fill(50, "old");
+                var (capture, parts) = (spec._state.Capture(), new List<StatePart>());
+                foreach (var changes in steps)
+                {
+                    foreach (var (key, deletes) in changes)
+                    {
+                        if (deletes) spec.Delete(key);
+                        else spec.Set(key, "new");
+                    }
+
+                    if (capture.Next(partKeys, long.MaxValue) is { } part) parts.Add(part);
+                }
+
+                Assert.All(parts, part => Assert.InRange(part.KeyCount, 0, partKeys));
+                parts.AddRange(Rest(capture));
+                Assert.Equal(Names(50), NamesIn(parts));
+                Assert.All(parts.SelectMany(p => p.AllKeys), record => Assert.Equal("old"u8, record.Value.Span));
+            },
+            iter: 1000);
+
+    [Fact]
+    [ScriptOf(InjectedBugs.DeletedKeyLost, InjectedBugs.DeletedKeyOutOfOrder)]
+    public void A_deleted_key_keeps_its_place_although_another_key_takes_its_slot()
     {
-        var records = UnderWrites(keys: 1000, "old").SelectMany(p => p.Keys).ToList();
-        Assert.Equal(Enumerable.Range(0, 1000).Select(Name), records.Select(r => new Key(r.Key).ToString()));
-        Assert.All(records, r => Assert.Equal("old"u8, r.Value.Span));
+        Fill(30, "old");
+        var capture = _state.Capture();
+        var first = capture.Next(PartKeys, long.MaxValue)!;
+        // One that was emitted, the last, the next one, and one in between.
+        foreach (var key in new[] { 3, 29, PartKeys, 20 }) Delete(key);
+        Set(40, "new");
+        _state.Compact(_state.Revision);
+        for (var key = 41; key < 50; key++) Set(key, "new");
+
+        var names = NamesIn([first, .. Rest(capture, partKeys: 1)]);
+        Script.Forbid("other keys than at its uid, or another order", !names.SequenceEqual(Names(30)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Copies_of_a_quarter_of_their_limit_press_a_capture_until_they_are_emitted(bool deletes)
+    {
+        Fill(200, Large);
+        var capture = _state.Capture();
+        for (var key = 0; key < 42; key++)
+        {
+            Assert.False(capture.IsPressed);
+            if (deletes) Delete(key);
+            else Set(key, "new");
+        }
+
+        Assert.True(capture.IsPressed);
+        var first = capture.Next(PartKeys, long.MaxValue)!;
+        Assert.False(capture.IsPressed);
+        Assert.Equal(Names(200), NamesIn([first, .. Rest(capture)]));
     }
 
     [Fact]
-    public void Where_copies_have_no_more_room_keys_come_at_once_and_do_not_hold_up_the_others()
+    public void Writes_to_keys_that_were_emitted_or_copied_take_no_more_memory()
     {
-        const int size = 50_000;
-        var parts = UnderWrites(keys: 1000, new string('v', size));
-        Assert.Contains(parts, p => p.Keys.Count > PartKeys);
-        for (var i = 0; i < 20; i++) Assert.Equal(Name((i + 1) * PartKeys - 1), new Key(parts[i].Keys[^1].Key));
-        Assert.Equal(1000, parts.Sum(p => p.Keys.Count));
-        Assert.All(parts.SelectMany(p => p.Keys), r => Assert.Equal(size, r.Value.Length));
+        Fill(200, Large);
+        var capture = _state.Capture();
+        _ = capture.Next(100, long.MaxValue);
+        for (var key = 0; key < 100; key++)
+        {
+            Set(key, "new");
+            Set(199, Large);
+        }
+
+        Assert.False(capture.IsPressed);
     }
 
-    private const int PartKeys = 10;
+    [Fact]
+    [ScriptOf(InjectedBugs.CopiesWithoutBound)]
+    public void Overwrites_beyond_the_limit_of_the_copies_overrun_a_capture() => Overrun(key => Set(key, "new"));
+
+    [Fact]
+    public void Deletions_beyond_the_limit_of_the_copies_overrun_a_capture() => Overrun(Delete);
+
+    [Fact]
+    public void The_copies_of_a_large_state_may_take_an_eighth_of_it()
+    {
+        Fill(2000, Large);
+        var capture = _state.Capture();
+        for (var key = 0; key < 240; key++) Set(key, "new");
+        Assert.False(capture.IsOverrun);
+        for (var key = 240; key < 260; key++) Set(key, "new");
+        Assert.True(capture.IsOverrun);
+    }
+
+    // 168 large values are 8 MiB.
+    private void Overrun(Action<int> change)
+    {
+        Fill(200, Large);
+        var capture = _state.Capture();
+        for (var key = 0; key < 168; key++) change(key);
+        Assert.False(capture.IsOverrun);
+
+        change(168);
+
+        Script.Forbid("copies without a bound", !capture.IsOverrun);
+        Assert.Null(capture.Next(PartKeys, long.MaxValue));
+        var next = _state.Capture();
+        Assert.False(next.IsOverrun || next.IsPressed);
+        Assert.Equal(_state.Totals, MemoryCheckpoint.Restore(next, new KeyValueState(Few)).Totals);
+    }
 
     private static string Name(int key) => $"k{key:D4}";
 
-    // Behind each part more keys are put than a part has, from the last one down, round and round.
-    private List<StatePart> UnderWrites(int keys, string value)
-    {
-        Apply(Open);
-        var writes = 0;
-        for (; writes < keys; writes++) Apply(Write(1, writes + 1, Put(Name(writes), value)));
-        var (capture, parts) = (_state.Capture(), new List<StatePart>());
-        while (capture.Next(PartKeys, long.MaxValue) is { } part)
-        {
-            parts.Add(part);
-            for (var i = 0; i < 2 * PartKeys; i++, writes++)
-                Apply(Write(1, writes + 1, Put(Name(keys - 1 - writes % keys), "new")));
-        }
+    private static IEnumerable<string> Names(int keys) => Enumerable.Range(0, keys).Select(Name);
 
+    private static IEnumerable<string> NamesIn(List<StatePart> parts) =>
+        parts.SelectMany(part => part.AllKeys).Select(record => new Key(record.Key).ToString());
+
+    private static List<StatePart> Rest(StateCapture capture, int partKeys = PartKeys)
+    {
+        var parts = new List<StatePart>();
+        while (capture.Next(partKeys, long.MaxValue) is { } part) parts.Add(part);
         return parts;
     }
 
-    private static int Keys(StateCapture capture)
+    private void Fill(int keys, string value)
     {
-        var keys = 0;
-        while (capture.Next(100, 1_000_000) is { } part) keys += part.Keys.Count;
-        return keys;
+        Apply(Open);
+        for (var key = 0; key < keys; key++) Set(key, value);
     }
+
+    private void Set(int key, string value) => Apply(Write(1, _state.Applied.Value, Put(Name(key), value)));
+
+    private void Delete(int key) =>
+        Apply(Write(1, _state.Applied.Value, new WriteOperation(OperationKind.Delete, Name(key), default)));
 }

@@ -19,7 +19,7 @@ public sealed class KeySpaceSpec
     private static readonly Gen<(int Key, int? Length)[]> ARevision = Gen.Select(
         Gen.Int[0, 30], Gen.Frequency((4, Lengths.Select(l => (int?)l)), (1, Gen.Const((int?)null)))).Array[1, 4];
 
-    private readonly KeySpace _space = new(new LeaseTable(100), 100);
+    private readonly KeySpace _space = new(new LeaseTable());
     private readonly List<ImmutableSortedDictionary<Key, byte[]>> _at = [Empty, Empty];
     private long _compacted = 1;
 
@@ -78,7 +78,7 @@ public sealed class KeySpaceSpec
     // In pieces, as it goes to another replica.
     private KeySpace Restored(long pieces)
     {
-        var other = new KeySpace(new LeaseTable(100), 100);
+        var other = new KeySpace(new LeaseTable());
         foreach (var slot in _space.Keys.Within(KeyRange.All, reverse: false))
         {
             var record = _space.Keys.Record(slot);
@@ -177,13 +177,13 @@ public sealed class KeySpaceSpec
         Change([(1, 10), (2, 20)]);
         Change([(1, null)]);
         var row = History.RowsAfter(0).Single();
-        var other = new KeySpace(new LeaseTable(100), 100);
+        var other = new KeySpace(new LeaseTable());
         Assert.Throws<FormatException>(() => other.Restore(row with { First = 2 }));
         Assert.Throws<FormatException>(() => other.Restore(row with { Last = 4 }));
         for (var length = 1; length < row.Bytes.Length; length++)
         {
             var cut = row with { Bytes = row.Bytes[..length] };
-            Assert.Throws<FormatException>(() => new KeySpace(new LeaseTable(100), 100).Restore(cut));
+            Assert.Throws<FormatException>(() => new KeySpace(new LeaseTable()).Restore(cut));
         }
 
         Assert.NotEqual(row.Checksum, (row with { First = 2 }).Checksum);

@@ -8,7 +8,7 @@ public sealed class LeaseTimesSpec
     [Fact]
     public void Leases_that_ended_before_their_time_are_not_remembered_for_long()
     {
-        var leases = new LeaseTable(1000);
+        var leases = new LeaseTable();
         var times = new LeaseTimes(leases);
         for (var id = 1; id <= 10_000; id++)
         {

@@ -12,7 +12,6 @@ public sealed class StoreModelSpec
 {
     private static readonly RequestLimits Limits = new(10_000, 100, 100);
     private readonly ReferenceStore _plain = new();
-    private readonly MemoryCheckpoint _checkpoint = new();
     private readonly List<(WriteRequest Request, WriteAnswer Answer, long OldestRead)> _done = [];
     private KeyValueState _state = new();
 
@@ -48,12 +47,7 @@ public sealed class StoreModelSpec
         Assert.Equal(Text.Of(first), Text.Of(_state.Apply(_state.Applied.Next, request)));
     }
 
-    private void Restore()
-    {
-        var capture = _state.Capture();
-        _checkpoint.Save(capture);
-        _state = _checkpoint.Restore(capture, new KeyValueState());
-    }
+    private void Restore() => _state = MemoryCheckpoint.Restore(_state.Capture(), new KeyValueState());
 
     private void EndLeases(int which)
     {

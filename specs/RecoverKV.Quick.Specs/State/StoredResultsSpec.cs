@@ -1,6 +1,7 @@
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.State.Capture;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Storage;
 using static RecoverKV.Specs.Protocol.Given;
@@ -103,13 +104,14 @@ public sealed class StoredResultsSpec : CheckpointFileFixture
         Apply(State, newest);
         Save();
         var (loaded, received) = (Limited(), Limited());
-        CheckpointReader.Load(Store, loaded);
+        using var file = CheckpointFile.Open(Store);
+        file.Load(loaded);
         var loader = new StateLoader(received);
-        foreach (var (at, chunk) in CheckpointReader.Parts(Store, null, null, 100_000, inRows: false))
+        foreach (var chunk in file.Chunks(null, 100_000, inRows: false))
         {
             loader.Add(chunk);
             Assert.InRange(received.Sessions.HeldBytes, 0, Limit);
-            if (chunk.Next is null) loader.Finish(at, chunk.Totals);
+            if (chunk.Next is null) loader.Finish(file.Head.Base.Applied, chunk.Totals);
         }
 
         Assert.InRange(State.Sessions.HeldBytes, 8 * Limit, long.MaxValue);
@@ -131,8 +133,8 @@ public sealed class StoredResultsSpec : CheckpointFileFixture
         State.Sessions.MemoryLimit = 0;
         Save();
 
-        using var connection = CheckpointReader.OpenForReading(Store);
-        var saved = CheckpointRows.Sessions(connection).Last().Answers;
+        using var file = CheckpointFile.Open(Store);
+        var saved = file.Sessions().Last().Answers;
         Assert.Equal(
             before.Select(a => (a.Number, SessionTable.Size(a))), saved.Select(a => (a.Number, SessionTable.Size(a))));
         var kept = saved.Where(a => a.Status != WriteStatus.Expired).ToList();
@@ -149,7 +151,7 @@ public sealed class StoredResultsSpec : CheckpointFileFixture
         var random = new Random(seed);
         var limits = new SessionLimits { Sessions = 6, AnswersPerSession = 60, Bytes = 30_000, MinHeldBytes = 0 };
         KeyValueState Short() => new(limits) { Sessions = { MemoryLimit = limit } };
-        var (ample, scarce, checkpoint) = (new KeyValueState(limits), Short(), new MemoryCheckpoint());
+        var (ample, scarce) = (new KeyValueState(limits), Short());
         var (sessions, refused) = (new List<long>(), 0);
         for (var step = 1; step <= 20_000; step++)
         {
@@ -159,10 +161,7 @@ public sealed class StoredResultsSpec : CheckpointFileFixture
             if (answer.Status == WriteStatus.Expired && expected.Status == WriteStatus.Done) refused++;
             else Assert.Equal((expected.Status, expected.Uid), (answer.Status, answer.Uid));
             Assert.Equal(ample.Totals, scarce.Totals);
-            if (step % 1000 != 0) continue;
-            var capture = scarce.Capture();
-            checkpoint.Save(capture);
-            scarce = checkpoint.Restore(capture, Short());
+            if (step % 1000 == 0) scarce = MemoryCheckpoint.Restore(scarce.Capture(), Short());
         }
 
         Assert.InRange(refused, 100, 20_000);

@@ -123,13 +123,23 @@ internal enum InjectedBugs
     /// <summary>R10: a key that changes while a checkpoint is made is in it as it is then, not as it was at the
     /// checkpoint's uid.
     /// </summary>
-    [Replace("ChangedKeys", "!IsDue(slot) || _copies.Has(slot)", "true")]
+    [Replace("CapturedKeys", "!_overwritten.Has(slot)", "false")]
     CaptureMovesOn,
 
+    /// <summary>R10: a key that is deleted before its turn is missing from a checkpoint.</summary>
+    [Replace("CapturedKeys", "!_pending.Contains(slot)", "true")]
+    DeletedKeyLost,
+
+    /// <summary>R10: a key that is deleted before its turn comes after all others in a checkpoint.</summary>
+    [Replace("CapturedKeys", "DeletedKey(deleted).SequenceCompareTo(_keys.Key(slot).Span) < 0", "false")]
+    DeletedKeyOutOfOrder,
+
+    /// <summary>R10: a capture copies changed keys without a limit.</summary>
+    [Replace("CapturedKeys", "CopiedBytes < _maxCopies", "true")]
+    CopiesWithoutBound,
+
     /// <summary>R10: a checkpoint does not tell in which order sessions were used.</summary>
-    [Before("StateCapture", "part.HistoryFrom =",
-        "for (var i = 0; BUG && i < part.Sessions.Count; i++) "
-        + "part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };")]
+    [Replace("CapturedSessions", "session.Record", "session.Record with { Used = session.Record.Id }")]
     SessionOrderLost,
 
     /// <summary>R10: a checkpoint counts before the journal has the facts that it has seen.</summary>
@@ -142,7 +152,7 @@ internal enum InjectedBugs
     CheckpointCommitsEarly,
 
     /// <summary>R10: the journal forgets all that a checkpoint has seen, also what is not in it.</summary>
-    [Replace("Checkpoints", "_saved.FirstFact", "_saved.Fact")]
+    [Replace("Checkpoints", "kept.FirstFact", "kept.Fact")]
     CompactedTooFar,
 
     /// <summary>R10: a replica that took a peer's state gives up what its log had beyond it.</summary>
@@ -153,19 +163,11 @@ internal enum InjectedBugs
     [Before("StateTransfer", "if (message.Id != transfer.Id)", "if (!BUG || message.Id >= 0)")]
     PartsInAnyOrder,
 
-    /// <summary>R10: the sequencer ignores the write rate that the sender of a state asks for.</summary>
-    [Replace("WriteBrake", "rate > 0", "false")]
-    WritersNotSlowed,
-
     /// <summary>R3: a replica outside the in-sync set is sent every batch, however few of them arrive.</summary>
     [Replace("BatchPipeline", "follower.Window.HasRoom(bytes)", "true")]
     SlowLinkFlooded,
 
-    /// <summary>R10: writers are slowed for a receiver that makes no progress.</summary>
-    [Replace("Receivers", "context.Now - peer.ProgressAt < Period * context.Timing.FetchTimeout", "true")]
-    StalledReceiverSlows,
-
-    /// <summary>R10: a checkpoint is kept for a receiver that has reported the end of its transfer.</summary>
+    /// <summary>R10: entries are kept for a receiver that has reported the end of its transfer.</summary>
     [Before("Receivers", "if (taken is null)", "if (BUG && taken is null) return;")]
     EndedTransferHeld,
 
@@ -193,10 +195,6 @@ internal enum InjectedBugs
     /// <summary>R13: the keys of a lease that ends stay.</summary>
     [Replace("CommandRun", "lease.Slots", "null")]
     KeysOutliveLease,
-
-    /// <summary>R10: a checkpoint does not tell which leases have ended since the one before.</summary>
-    [Replace("KeyValueState.Checkpoints", "_leases.Capture()", "_leases.Capture().Where(l => l.Record is not null)")]
-    EndedLeasesKept,
 
     /// <summary>R13: the sequencer gives up history by itself, before the log says so.</summary>
     [Before("AutoCompaction", "proposals.Add(requests.Of(new Compact(first)));", "if (BUG) state.Compact(first);")]
@@ -495,25 +493,25 @@ internal enum InjectedBugs
     [After("LeadSurvey", "_isFar |=", "!BUG &&")]
     FarReplicaSurveys,
 
-    /// <summary>R10: the brake holds the writes for nearly all of its cycle.</summary>
-    [After("WriteBrake", "context.Now + Hold", "* (BUG ? 2.2 : 1)")]
-    BrakeWithoutBound,
+    /// <summary>R10: a checkpoint truncates the entries that a receiver lacks.</summary>
+    [Replace("Checkpoints", "uid < Obsolete", "false")]
+    EntriesNotKept,
 
-    /// <summary>R10: the brake holds writes that have waited for long.</summary>
-    [Replace("WriteBrake", "last >= _queuedUpTo", "true")]
-    BrakeHoldsBacklog,
+    /// <summary>R10: the journal keeps the entries that a receiver has reported to have.</summary>
+    [Replace("Receivers", "Uid.Max(peer.Has, has)", "peer.Has")]
+    ReportedEntriesKept,
 
-    /// <summary>R10: writers stay slowed although the receiver does not gain on them.</summary>
-    [After("Receivers", "var helps =", "BUG ||")]
-    HopelessTransferSlows,
+    /// <summary>R10: a new checkpoint ends the transfers of the one before.</summary>
+    [Before("Receivers", "peer.Asked(after);", "if (BUG && at != checkpoints.SavedUid) return false;")]
+    ReplacedCheckpointRefused,
 
     /// <summary>R10: the journal grows for as long as a receiver makes progress.</summary>
-    [After("Receivers", "var isSpent =", "!BUG &&")]
+    [Replace("Receivers", "peer.Backlog > Sizes.Limit", "false")]
     ReceiverNeverGivenUp,
 
-    /// <summary>R10: a receiver is given up although it gains on the writers.</summary>
-    [Replace("Receivers", "peer.Gains(Written)", "false")]
-    GainingReceiverGivenUp,
+    /// <summary>R10: the entries that are kept for a receiver may fill the disk.</summary>
+    [Replace("Receivers", "peer.Backlog / SpareFactor > Sizes.Spare", "false")]
+    ReceiverFillsDisk,
 
     /// <summary>R10: a receiver that was given up begins its next transfer at once.</summary>
     [Replace("StateTransfer", "query.Pauses", "false")]

@@ -27,32 +27,22 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
     // By size, as a node does under load.
     private void BeginIfDue(ReplicaCore core, LinkPlan links)
     {
-        var (source, bytes) = (core.RepairSource, core.State.AppliedBytes - _bytes.Saved);
-        var limit = new CheckpointPolicy(new CheckpointSettings(long.MaxValue, links.CheckpointBytes))
-            .JournalLimit(_fileBytes);
-        source.Receivers.Sizes = (bytes, limit, _fileBytes);
-        var isDue = source.IsCheckpointInUse(node.Clock)
-            ? bytes >= limit && !source.Receivers.AnyAdvances(node.Clock)
-            : bytes >= links.CheckpointBytes;
-        if (isDue && !core.TakesState) Begin(core);
+        var policy = new CheckpointPolicy(new CheckpointSettings(long.MaxValue, links.CheckpointBytes))
+        {
+            Saved = (0, _fileBytes),
+        };
+        core.RepairSource.Receivers.Sizes = (policy.BacklogLimit, _fileBytes, policy.SpareBytes);
+        if (policy.OverdueShare(0, core.State.AppliedBytes - _bytes.Saved) >= 0 && !core.TakesState) Begin(core);
         else Plan();
     }
 
     private void BeginAtRandom(ReplicaCore core)
     {
-        // A journal of a few entries is at its limit here, so that many transfers slow the writers.
-        core.RepairSource.Receivers.Sizes = (core.Applied - core.Checkpoints.SavedUid, 8, 0);
-        // Seldom while a peer takes the one that there is; never once the faults have ended, as that must come to an
-        // end.
-        if (core.TakesState
-            || core.RepairSource.IsCheckpointInUse(node.Clock)
-                && (random.Chance(0.9) || cluster.Scheduler.Now > cluster.Scenario.FaultsEnd))
-        {
-            Plan();
-            return;
-        }
-
-        Begin(core);
+        // Now and then a few entries are at the limit, so that peers are given up.
+        var isTight = cluster.Scheduler.Now < cluster.Scenario.FaultsEnd && random.Chance(0.1);
+        core.RepairSource.Receivers.Sizes = (isTight ? 1000 : long.MaxValue, 0, long.MaxValue);
+        if (core.TakesState) Plan();
+        else Begin(core);
     }
 
     private void Begin(ReplicaCore core)
@@ -77,7 +67,7 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
         if (_checkpoint!.State.Next(random.Between(1, 2), 1_000_000) is { } part) _parts.Add(part);
         else if (core.Checkpoints.MayFinish(_checkpoint))
         {
-            node.Disk.Save(node.Disk.Saved.With(_checkpoint, _parts));
+            node.Disk.Save(SavedCheckpoint.Of(_checkpoint, _parts));
             core.Checkpoints.Saved(_checkpoint);
             if (cluster.Scenario.Links is not null) (_bytes.Saved, _fileBytes) = (_bytes.Begun, node.Disk.Saved.Bytes);
             cluster.Statistics.Checkpoints++;

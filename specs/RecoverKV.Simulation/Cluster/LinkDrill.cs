@@ -87,7 +87,7 @@ internal sealed class LinkDrill(SimulatedCluster cluster, LinkPlan plan)
         for (var i = 0; i < 4; i++)
         {
             var rate = WrittenIn(10 * Second);
-            Hold(rate >= 0.45 * unhindered, Majority, $"the writers get {rate:0} of {unhindered:0} bytes per second");
+            Hold(rate >= 0.9 * unhindered, Majority, $"the writers get {rate:0} of {unhindered:0} bytes per second");
         }
 
         EndOverload(member);

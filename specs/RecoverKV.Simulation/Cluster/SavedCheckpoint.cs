@@ -4,8 +4,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Simulation.Cluster;
 
-/// <summary>A checkpoint as a disk has it (R10). Immutable: the next one is made of it and of the parts that
-/// changed.</summary>
+/// <summary>A checkpoint as a disk has it (R10). Immutable.</summary>
 internal sealed class SavedCheckpoint
 {
     /// <summary>Of a disk that has none.</summary>
@@ -33,11 +32,10 @@ internal sealed class SavedCheckpoint
     public long Bytes => Records.Keys.Values.Sum(record => (long)record.Key.Length + record.Value.Length)
         + Records.History.Values.Sum(row => (long)row.Bytes.Length);
 
-    /// <summary>The next one.</summary>
-    public SavedCheckpoint With(Checkpoint checkpoint, IEnumerable<StatePart> parts)
+    public static SavedCheckpoint Of(Checkpoint checkpoint, IEnumerable<StatePart> parts)
     {
-        var records = checkpoint.State.IsAll ? new StateRecords() : Records.Copy();
-        foreach (var part in parts) records.Take(part);
+        var records = new StateRecords();
+        foreach (var part in parts) records.TakeCaptured(part);
         return new SavedCheckpoint { Base = checkpoint.Base, Totals = checkpoint.State.Totals, Records = records };
     }
 

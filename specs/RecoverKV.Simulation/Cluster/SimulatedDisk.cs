@@ -8,6 +8,7 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
 {
     private readonly Queue<Fact> _pending = new();
     private readonly List<Fact> _facts = [];
+    private readonly Dictionary<NodeId, SavedCheckpoint> _open = [];
     private TimeSpan _freeAt;
     private int _life;
 
@@ -28,6 +29,15 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
 
     /// <summary>A checkpoint is whole.</summary>
     public void Save(SavedCheckpoint checkpoint) => Saved = checkpoint;
+
+    /// <summary>R10: the checkpoint at a uid, if it is the last one or still open. The reader keeps it open.</summary>
+    public SavedCheckpoint? Open(Uid at, NodeId reader) =>
+        _open.Values.Prepend(Saved).FirstOrDefault(file => file.Base.Applied == at) is { } found
+            ? _open[reader] = found
+            : null;
+
+    /// <summary>R10: the checkpoints that have been replaced are lost.</summary>
+    public void CloseFiles() => _open.Clear();
 
     /// <summary>R10: facts with lower numbers are forgotten. What they meant is known to the image.</summary>
     public int FirstFact { get; private set; } = 1;
@@ -103,6 +113,7 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
     public void Crash(bool failedWrite)
     {
         _life++;
+        CloseFiles();
         var survive = failedWrite ? 0 : random.Below(_pending.Count + 1);
         while (survive-- > 0) Settle();
         _pending.Clear();

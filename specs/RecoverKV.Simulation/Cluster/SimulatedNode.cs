@@ -502,15 +502,17 @@ internal sealed class SimulatedNode
     private void Serve(Effect.ServeState serve)
     {
         var (parts, after) = (new List<StateChunk>(), serve.Request.After);
-        while (Disk.Saved.Base.Applied == serve.Request.At && parts.Count <= serve.Request.More)
+        var file = Disk.Open(serve.Request.At, serve.To);
+        while (file is not null && parts.Count <= serve.Request.More)
         {
             parts.Add(_cluster.Scenario.Links is null
-                ? Disk.Saved.After(after, _random.Between(1, 5))
-                : Disk.Saved.After(after, records: 1000, Core!.RepairSource.BytesFor(serve.Request.MaxBytes)));
+                ? file.After(after, _random.Between(1, 5))
+                : file.After(after, records: 1000, Core!.RepairSource.BytesFor(serve.Request.MaxBytes)));
             after = parts[^1].Next;
             if (after is null) break;
         }
 
+        if (IsDiskFull) Disk.CloseFiles();
         Input(core => core.StateRead(Clock, serve, parts));
     }
 

@@ -6,38 +6,38 @@ namespace RecoverKV.Simulation.Cluster;
 /// <summary>The records of a state as a disk has them (R10).</summary>
 internal sealed class StateRecords
 {
-    public Dictionary<Key, KeyRecord> Keys { get; private init; } = [];
+    private Key? _lastCaptured;
 
-    public Dictionary<long, LeaseRecord> Leases { get; private init; } = [];
+    public Dictionary<Key, KeyRecord> Keys { get; } = [];
+
+    public Dictionary<long, LeaseRecord> Leases { get; } = [];
 
     /// <summary>By the number of their first change.</summary>
-    public SortedDictionary<long, HistoryRow> History { get; private init; } = [];
+    public SortedDictionary<long, HistoryRow> History { get; } = [];
 
-    public Dictionary<long, SessionRecord> Sessions { get; private init; } = [];
+    public Dictionary<long, SessionRecord> Sessions { get; } = [];
 
-    public SortedDictionary<long, AccessRecord> Access { get; private init; } = [];
+    public SortedDictionary<long, AccessRecord> Access { get; } = [];
 
-    public StateRecords Copy() => new()
+    /// <summary>Adds the next part of a capture, whose keys must ascend.</summary>
+    public void TakeCaptured(StatePart part)
     {
-        Keys = new(Keys),
-        Leases = new(Leases),
-        History = new(History),
-        Sessions = new(Sessions),
-        Access = new(Access),
-    };
+        foreach (var key in part.AllKeys.Select(record => new Key(record.Key)))
+        {
+            if (_lastCaptured is { } last && key.CompareTo(last) <= 0)
+                throw new ViolationException("The keys of a capture ascend", $"{key} follows {last}");
+            _lastCaptured = key;
+        }
 
-    /// <summary>Writes what has changed.</summary>
+        Take(part);
+    }
+
     public void Take(StatePart part)
     {
-        foreach (var key in part.Deleted) Keys.Remove(key);
-        foreach (var record in part.Keys) Keys[new Key(record.Key)] = record;
-        foreach (var lease in part.EndedLeases) Leases.Remove(lease);
+        foreach (var record in part.AllKeys) Keys[new Key(record.Key)] = record;
         foreach (var lease in part.Leases) Leases[lease.Id] = lease;
-        foreach (var row in History.Values.Where(r => r.Last < part.HistoryFrom).ToList()) History.Remove(row.First);
         foreach (var row in part.History) History[row.First] = row;
-        foreach (var session in part.Ended) Sessions.Remove(session);
         foreach (var session in part.Sessions) Sessions[session.Id] = session;
-        foreach (var id in part.EndedAccess) Access.Remove(id);
         foreach (var record in part.Access) Access[record.Id] = record;
     }
 

@@ -7,7 +7,7 @@ namespace RecoverKV.Specs.Simulation;
 public sealed class LinkDrillSpec
 {
     [Theory]
-    [InlineData(8, "Returning, Rate = 250000, Load = 5,")] // The brake stops all writes.
+    [InlineData(8, "Returning, Rate = 250000, Load = 5,")] // A transfer stops all writes.
     [InlineData(166, "Returning, Rate = 125000, Load = 0,")] // Repeated requests fill the link.
     [InlineData(75, "Returning, Rate = 125000, Load = 0.5,")] // Fetching does not count as progress.
     [InlineData(10, "Sequencer, Rate = 1000000, Load = 5,")] // The sequencer keeps its role.
