@@ -90,11 +90,10 @@ internal sealed record SmallArchive(Point Start, byte[] Manifest, byte[] Part, b
 
     private static byte[] PartOf(KeyValueState state)
     {
-        state.AbandonCapture();
         var (capture, whole) = (state.Capture(), new StatePart());
         while (capture.Next(100, 1 << 20) is { } part)
         {
-            whole.Keys.AddRange(part.Keys);
+            whole.Rows.AddRange(part.Rows);
             whole.Leases.AddRange(part.Leases);
             whole.History.AddRange(part.History);
             whole.Sessions.AddRange(part.Sessions);

@@ -26,7 +26,7 @@ internal static class SnapshotTarget
     private static byte[] Valid(Prng random)
     {
         using var file = new MemoryStream();
-        var (bolt, root) = (new BoltWriter(file, pageBytes: 512), ByteString.CopyFromUtf8("root"));
+        var (bolt, root) = (new BoltWriter(pageBytes: 512), ByteString.CopyFromUtf8("root"));
         bolt.Add(EtcdLayout.Keys, Enumerable.Range(2, random.Below(100)).Select(revision => Change(random, revision)));
         bolt.Add(EtcdLayout.Meta, (EtcdLayout.CompactionFinished, EtcdLayout.Revision(random.Below(50))));
         bolt.Add(EtcdLayout.Leases, (EtcdLayout.Number(1), new StoredLease { Id = 1, Seconds = 9 }.ToByteArray()));
@@ -36,7 +36,7 @@ internal static class SnapshotTarget
         var role = new StoredRole { Name = root, Permissions = { new Permission { Key = root } } };
         bolt.Add(EtcdLayout.Roles, ([.. root], role.ToByteArray()));
         bolt.Add(EtcdLayout.Alarms);
-        bolt.Finish();
+        bolt.WriteTo(file);
         return file.ToArray();
     }
 

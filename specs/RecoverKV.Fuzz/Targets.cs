@@ -45,6 +45,7 @@ public static class Targets
         .. ArchiveTargets.All,
         .. SpaceTargets.All,
         .. EtcdTargets.All,
+        .. CheckpointTargets.All,
         SnapshotTarget.Database,
         Settings(),
     ];

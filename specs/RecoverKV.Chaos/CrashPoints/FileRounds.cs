@@ -93,18 +93,13 @@ internal sealed partial class FileRounds(Stage stage, int port)
         (_least, _most) = (null, null);
     }
 
-    // A node that was asked for one that was broken off gives it for some seconds.
     private async Task MakeBackupAsync()
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(Pause))
-        {
-            _least = stage.Writes.Done();
-            using var command = Begin();
-            var (code, said) = await Stage.EndAsync(command);
-            _most = stage.Writes.Called();
-            if (code == 0) return;
-            if (clock.Elapsed > Stage.Timeout) throw new CrashPointViolationException($"no backup can be made: {said}");
-        }
+        _least = stage.Writes.Done();
+        using var command = Begin();
+        var (code, said) = await Stage.EndAsync(command);
+        _most = stage.Writes.Called();
+        if (code != 0) throw new CrashPointViolationException($"no backup can be made: {said}");
     }
 
     /// <summary>Its digest.</summary>

@@ -5,8 +5,8 @@ internal static class LeftBehind
 {
     private static readonly HashSet<string> Known =
     [
-        "identity", "journal.db", "journal.db-wal", "journal.count", "store.db", "store.db-wal", "lock", "pid",
-        "reserve", "history", "changes.index",
+        "identity", "journal.db", "journal.db-wal", "journal.count", "store.db", "lock", "pid", "reserve", "history",
+        "changes.index",
     ];
 
     /// <summary>The first thing that does not belong there; null if there is none.</summary>

@@ -102,16 +102,9 @@ internal sealed class Stage(
         }
     }
 
-    /// <summary>A node that has just written a checkpoint. Who gives its checkpoint to somebody writes none until it is
-    /// started anew.</summary>
+    /// <summary>A node that has just written a checkpoint.</summary>
     public async Task CheckpointAsync(ChaosNode node)
     {
-        if (await OrderAsync(node) is not { } refusal) return;
-        if (!refusal.Contains("is reading its last checkpoint", StringComparison.Ordinal))
-            throw new CrashPointViolationException($"{node.Name} wrote no checkpoint: {refusal}");
-        await KillAsync(node);
-        await WellAsync();
-        Well = default;
         if (await OrderAsync(node) is { } why)
             throw new CrashPointViolationException($"{node.Name} wrote no checkpoint: {why}");
     }

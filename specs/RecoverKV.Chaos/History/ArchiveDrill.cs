@@ -94,7 +94,7 @@ internal sealed class ArchiveDrill(string folder, IChaosNetwork network) : IAsyn
     {
         var (target, state) = (Path.Combine(folder, $"restored-{revision}"), new KeyValueState());
         await RunAsync("restore", Url, target, "--nodes", "r", "--revision", $"{revision}");
-        CheckpointReader.Load(Path.Combine(target, "r", CheckpointFile.Name), state);
+        using (var file = CheckpointFile.Open(Path.Combine(target, "r", CheckpointFile.Name))) file.Load(state);
         HashSet<(int, long)> values = [];
         foreach (var record in state.Keys.Keys.Within(KeyRange.All, reverse: false).Select(state.Keys.Keys.Record))
         {

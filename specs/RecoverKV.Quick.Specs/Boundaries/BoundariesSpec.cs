@@ -24,7 +24,8 @@ public sealed partial class BoundariesSpec
             ("Accounting", "Common State Protocol"),
             ("Configuration", "Common Logs State Protocol Serialization Accounting"),
             ("Timers", "Logs Threading"),
-            ("Storage", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration"),
+            ("Storage", "Primitives Common Schema Logs Threading Monitoring State Protocol Serialization "
+                + "Configuration"),
             ("Network", "Common Schema Logs Threading Monitoring Protocol Configuration Storage"),
             ("Access", "Logs Monitoring Requests State Configuration Network"),
             ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Timers Storage Network "

@@ -1,4 +1,5 @@
 using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.DataDirectory;
@@ -18,10 +19,13 @@ public sealed class FileLocksSpec(ITestOutputHelper output) : IDisposable
     [Fact]
     public void Only_the_rules_of_macOS_keep_a_FileStream_from_an_open_database()
     {
-        using var store = CheckpointFile.Open(_folder.File(CheckpointFile.Name));
+        var path = _folder.File(JournalFile.Name);
+        JournalFile.Create(path);
+        using var journal = JournalFile.ConnectForWriting(path, Durability.Full, "");
+        JournalFile.Scalar(journal, "SELECT COUNT(*) FROM journal");
 
         var refusal = Record.Exception(
-            () => File.Open(store.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose());
+            () => File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose());
 
         var conflicts = refusal is IOException e && DurableFiles.IsHeld(e);
         var isImitated = Environment.GetEnvironmentVariable("RECOVERKV_SPEC_DARWIN") is not null;

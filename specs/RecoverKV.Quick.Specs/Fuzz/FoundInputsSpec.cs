@@ -4,6 +4,7 @@ using System.Text;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Specs.Fuzz;
@@ -17,6 +18,17 @@ public sealed class FoundInputsSpec
         InSync = [new("node1")],
         History = [new Tenure(new Epoch(1), new Uid(1))],
     };
+
+    /// <summary>The chunks of its checkpoint would never end.</summary>
+    [Fact]
+    public void A_row_of_history_with_fewer_changes_than_it_announces_is_refused()
+    {
+        var history = new History();
+        history.Add(2, "k"u8, 0, null);
+        var row = history.RowsAfter(0)[0] with { Last = 2 };
+        Assert.Equal(1, row.Cut(1, 1000).Last);
+        Assert.Throws<FormatException>(() => row.Cut(2, 1000));
+    }
 
     /// <summary>Hyperion makes an array of any length that a message of some 100 bytes names: gigabytes.</summary>
     [Fact]

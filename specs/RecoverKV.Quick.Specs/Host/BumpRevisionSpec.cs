@@ -5,6 +5,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Specs.Storage;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Host;
@@ -23,10 +24,7 @@ public sealed class BumpRevisionSpec : IDisposable
     {
         _source.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
         for (var i = 1; i <= 10; i++) _source.Apply(_source.Applied.Next, Write(1, i, Put("k", $"v{i}")));
-        var capture = _source.Capture();
-        using var file = CheckpointFile.Open(BackupFile);
-        while (capture.Next(50, 10_000) is { } part) file.Take(_source.Applied, part);
-        Backup.Finish(file, new BackupInfo(Guid.NewGuid(), _source.Applied, capture.Totals, 8 << 20));
+        Backup.Write(BackupFile, _source, new BackupInfo(Guid.NewGuid(), _source.Applied, _source.Totals, 8 << 20));
     }
 
     public static TheoryData<string> Commands => ["restore", "rescue"];
@@ -53,8 +51,10 @@ public sealed class BumpRevisionSpec : IDisposable
             Assert.Equal(WatchStatus.Compacted, WatchFrom(state, old));
         }
 
-        var written = state.Apply(state.Applied.Next, Write(1, 11, Put("k", "later")));
-        Assert.Equal((12 + Bump, 12 + Bump), (written.Revision, written.Uid));
+        // A restored cluster has no sessions, and opening one takes a uid.
+        state.Apply(state.Applied.Next, WriteRequestCodec.Create(0, 1, 0, []));
+        var written = state.Apply(state.Applied.Next, Write(state.Applied.Value, 1, Put("k", "later")));
+        Assert.Equal((12 + Bump, 13 + Bump), (written.Revision, written.Uid));
         Assert.Equal("v10"u8, Assert.Single(ReadAt(state, 11 + Bump).Items).Version.Value.Span);
     }
 
@@ -145,12 +145,7 @@ public sealed class BumpRevisionSpec : IDisposable
         return Assert.Single(answers).Status;
     }
 
-    private KeyValueState Load()
-    {
-        var state = new KeyValueState();
-        CheckpointReader.Load(Path.Combine(Target, "a", CheckpointFile.Name), state);
-        return state;
-    }
+    private KeyValueState Load() => StoredCheckpoint.Load(Path.Combine(Target, "a", CheckpointFile.Name)).State;
 
     private async Task<(int Code, string Error)> RunAsync(string command, params string[] options)
     {

@@ -20,9 +20,8 @@ public sealed class RestoreNodesSpec : IDisposable
             MaxKeyBytes = 10,
             MaxValueBytes = 20,
         };
-        using var file = CheckpointFile.Open(_folder.File("backup"));
-        file.Take(Uid.Zero, new StatePart());
-        Backup.Finish(file, new BackupInfo(Guid.NewGuid(), Uid.Zero, new KeyValueState().Totals, 8 << 20, roster));
+        var state = new KeyValueState();
+        Backup.Write(_folder.File("backup"), state, new(Guid.NewGuid(), Uid.Zero, state.Totals, 8 << 20, roster));
     }
 
     public void Dispose() => _folder.Dispose();

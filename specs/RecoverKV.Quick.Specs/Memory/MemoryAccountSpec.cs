@@ -52,7 +52,7 @@ public sealed class MemoryAccountSpec
     [InlineData(32 * 1024)]
     public void The_most_spaces_fit_with_the_most_vanished_sessions_in_each(int limit)
     {
-        var sessions = new SessionTable(SessionLimits.Standard, 1 << 20) { MemoryLimit = 0 };
+        var sessions = new SessionTable(SessionLimits.Standard) { MemoryLimit = 0 };
         for (var uid = 1L; uid <= 4 * SessionLimits.Standard.Sessions; uid += 4)
         {
             sessions.Open(new Uid(uid));

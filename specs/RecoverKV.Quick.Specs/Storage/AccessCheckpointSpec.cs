@@ -1,7 +1,7 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
@@ -17,9 +17,6 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
         "01e8030000000102030405060708090a0b0c0d0e0f4efb2bbb6d2eb58ea8deaed54417ae2fd87fd50a8a8568709363da60d4560606");
 
     private static readonly Principal Alice = Principal.Named("alice");
-
-    private static string Committed(string file) =>
-        Path.Combine(Repository.Root, "specs/RecoverKV.Specs/Storage", file);
 
     private static WriteAnswer Apply(KeyValueState state, Principal principal, WriteRequest request)
     {
@@ -63,55 +60,37 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
         return session;
     }
 
-    private static void AssertFilled(KeyValueState state, long session)
+    private static void AssertUsers(KeyValueState state)
     {
         Assert.True(state.Access.IsEnabled);
         Assert.Equal(["alice", "root"], state.Access.Users.Keys);
         Assert.True(PasswordHash.Matches(state.Access.Users["alice"].Hash.Span, "secret"));
         Assert.Null(state.RulesFor(Alice).CheckReading(KeyRange.Prefix("app/")));
         Assert.NotNull(state.RulesFor(Alice).CheckReading(KeyRange.All));
+    }
+
+    private static void AssertFilled(KeyValueState state, long session)
+    {
+        AssertUsers(state);
         Assert.True(state.Sessions.IsOwnedBy(session, state.Access.RightsOf(Alice)!.Owner));
         Assert.Equal(AccessError.PermissionDenied, state.Sessions.Find(Write(session, 2, Put("other", "v")))!.Error);
     }
 
-    private static KeyValueState Loaded(string path)
-    {
-        var state = new KeyValueState();
-        CheckpointReader.Load(path, state);
-        return state;
-    }
-
-    private long FormatOfStore()
-    {
-        using var connection = CheckpointReader.OpenForReading(Store);
-        return CheckpointFile.FormatOf(connection);
-    }
-
-    private void Save(KeyValueState state, bool finish = true)
+    private StateChunk Part(StateCursor? after, long bytes)
     {
         using var file = CheckpointFile.Open(Store);
-        var capture = state.Capture();
-        file.Begin(capture.IsAll);
-        while (capture.Next(3, 1000) is { } part) file.Write(part);
-        if (finish) file.Finish(Head(capture));
+        return StateCodec.DecodeChunk(StateCodec.Encode(file.Chunks(after, bytes).First()));
     }
 
-    private StateChunk Part(StateCursor? after, long bytes) =>
-        StateCodec.DecodeChunk(StateCodec.Encode(CheckpointReader.Part(Store, null, after, bytes)!.Value.Chunk));
-
-    /// <summary>store-v5.db never changes; a new format gets a file of its own beside it. To make one, run this spec
-    /// with RECOVERKV_STORE_OUT=PATH in the environment.</summary>
     [Fact]
     public void The_committed_file_of_format_5_keeps_loading_and_is_what_is_written()
     {
         var session = Fill(State);
         Save();
-        if (Environment.GetEnvironmentVariable("RECOVERKV_STORE_OUT") is { Length: > 0 } output)
-            File.Copy(Store, output, overwrite: true);
         AssertFilled(Load().State, session);
-        File.Copy(Committed("store-v5.db"), Store, overwrite: true);
+        UseSample("store-v5.db");
         var committed = Load().State;
-        Assert.Equal((5, State.Digest), (FormatOfStore(), committed.Digest));
+        Assert.Equal(State.Digest, committed.Digest);
         AssertFilled(committed, session);
     }
 
@@ -120,33 +99,23 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
     [InlineData("store-v2.db")]
     [InlineData("store-v3.db")]
     [InlineData("store-v4.db")]
-    public void A_file_gets_format_5_with_its_first_user_and_not_before(string file)
+    public void A_file_of_a_format_without_users_gets_them_with_its_next_checkpoint(string file)
     {
-        File.Copy(Committed(file), Store);
+        UseSample(file);
         var state = Load().State;
-        Open(state, Principal.Node);
-        Save(state);
-        Assert.Equal(4, FormatOfStore());
-
+        Assert.True(state.Access.IsEmpty);
         var session = Fill(state);
-        Save(state, finish: false);
-        Assert.Equal((4, true), (FormatOfStore(), Load().State.Access.IsEmpty));
-        state = Load().State;
-        Fill(state);
-        Save(state);
-        Assert.Equal((5, state.Digest), (FormatOfStore(), Load().State.Digest));
+        Save(state.Capture());
+        Assert.Equal(state.Digest, Load().State.Digest);
         AssertFilled(Load().State, session);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_deleted_user_is_gone_from_the_next_checkpoint(bool isAll)
+    [Fact]
+    public void A_deleted_user_is_gone_from_the_next_checkpoint()
     {
         Fill(State);
         Save();
         Change(State, new(AccessAction.DeleteUser) { User = "alice" }, new(AccessAction.AddUser) { User = "bob" });
-        if (isAll) State.AbandonCapture();
         Save();
         Assert.Equal(["bob", "root"], Load().State.Access.Users.Keys);
     }
@@ -160,22 +129,24 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
         var session = Fill(State);
         Save();
         var incoming = Store + CheckpointFile.Incoming;
-        for (StateCursor? after = null; ;)
+        CheckpointBuilder.Create(incoming, State.Applied).Dispose();
+        // A session is written only when it is complete, so each run of the receiver takes a whole one.
+        for (var isComplete = false; !isComplete;)
         {
-            var chunk = Part(after, bytes);
-            using (var file = CheckpointFile.Open(incoming)) file.Take(State.Applied, chunk.Part);
-            if (chunk.Next is not { } next) break;
-            after = StateCodec.DecodeCursor(StateCodec.Encode(CheckpointReader.Progress(incoming)!.After));
-            Assert.Equal((next.Kind, next.Number), (after.Kind, after.Number));
+            var progress = IncomingCheckpoint.Progress(incoming)?.After;
+            var after = progress is null ? null : StateCodec.DecodeCursor(StateCodec.Encode(progress));
+            using var file = CheckpointBuilder.Resume(incoming);
+            for (var length = file.Length; file.Length == length && !isComplete; file.Flush())
+            {
+                var chunk = Part(after, bytes);
+                file.Add(chunk.Part);
+                (after, isComplete) = (chunk.Next, chunk.Next is null);
+            }
+
+            if (isComplete) file.Finish(Load().Head!);
         }
 
-        using (var file = CheckpointFile.Open(incoming))
-        {
-            Assert.Null(State.Totals.Differs(file.Sum()));
-            file.FinishIncoming(Load().Head!);
-        }
-
-        AssertFilled(Loaded(incoming), session);
+        AssertFilled(StoredCheckpoint.Load(incoming).State, session);
     }
 
     [Theory]
@@ -183,15 +154,17 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
     [InlineData(1000)]
     public void A_restored_backup_has_the_users_in_private_files(long bump)
     {
-        var session = Fill(State);
+        Fill(State);
         Save();
         var (backup, restored) = (Folder.File("backup.rkv"), Folder.File("restored"));
-        TakeBackup(backup, Part(null, long.MaxValue));
+        Backup.Write(backup, State, new BackupInfo(Guid.NewGuid(), State.Applied, State.Totals, 8 << 20));
 
         Backup.Restore(backup, restored, ["a"], bump);
 
         var store = Path.Combine(restored, "a", CheckpointFile.Name);
-        AssertFilled(Loaded(store), session);
+        var state = StoredCheckpoint.Load(store).State;
+        AssertUsers(state);
+        Assert.Equal(0, state.Sessions.Count);
         if (OperatingSystem.IsWindows()) return;
         foreach (var file in new[] { Store, backup, store, Path.Combine(restored, "a", JournalFile.Name) })
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
@@ -215,23 +188,17 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
     [InlineData("UPDATE sessions SET owner = 0", "is damaged")]
     [InlineData("UPDATE checkpoint SET access = 0", "its header is damaged")]
     [InlineData("PRAGMA user_version = 4", "its header is damaged")]
-    public void Damage_is_detected(string sql, string message)
+    public void Damage_of_format_5_is_detected(string sql, string message)
     {
-        Fill(State);
-        Save();
-        using (var connection = new SqliteConnection($"Data Source={Store};Pooling=False"))
-        {
-            connection.Open();
-            JournalFile.Execute(connection, sql);
-        }
-
+        UseSample("store-v5.db");
+        Execute(sql);
         Assert.Contains(message, Assert.Throws<FormatException>(() => Load()).Message, StringComparison.Ordinal);
     }
 
     private void TakeBackup(string path, StateChunk chunk)
     {
-        using var file = CheckpointFile.Open(path);
-        file.Take(State.Applied, chunk.Part);
+        using var file = CheckpointBuilder.Create(path);
+        file.Add(chunk.Part);
         Backup.Finish(file, new BackupInfo(Guid.NewGuid(), State.Applied, chunk.Totals, 8 << 20));
     }
 }

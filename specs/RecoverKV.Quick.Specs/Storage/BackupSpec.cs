@@ -1,7 +1,8 @@
-using Microsoft.Data.Sqlite;
+using System.IO.Hashing;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
 
@@ -20,11 +21,8 @@ public sealed class BackupSpec : IDisposable
     {
         _state.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
         for (var i = 1; i <= 300; i++) _state.Apply(_state.Applied.Next, Write(1, i, Put($"k{i}", new string('v', i))));
-        var capture = _state.Capture();
-        _totals = capture.Totals;
-        using var file = CheckpointFile.Open(File);
-        while (capture.Next(50, 10_000) is { } part) file.Take(_state.Applied, part);
-        Backup.Finish(file, Info);
+        _totals = _state.Totals with { Sessions = 0, SessionBytes = 0 };
+        Backup.Write(File, _state, Info);
     }
 
     private BackupInfo Info => new(Cluster, _state.Applied, _totals, 8 << 20);
@@ -48,12 +46,8 @@ public sealed class BackupSpec : IDisposable
         Assert.False(Directory.Exists(Restored) && Directory.EnumerateFileSystemEntries(Restored).Any());
     }
 
-    private void Change(string sql)
-    {
-        using var connection = new SqliteConnection($"Data Source={File};Pooling=False");
-        connection.Open();
-        JournalFile.Execute(connection, sql);
-    }
+    // A backup of format 5.
+    private void UseReleasedBackup() => StoredCheckpoint.CopySample("../Release/0.7.0/backup.rkv", File);
 
     [Fact]
     public void A_whole_one_says_what_it_has_and_is_one_file_that_may_be_read_only()
@@ -77,8 +71,8 @@ public sealed class BackupSpec : IDisposable
         {
             using var folder = DataFolder.Open(Path.Combine(Restored, node), new NodeId(node));
             Assert.Equal((cluster, false, 2L), (folder.Cluster, folder.IsNew, folder.DurableFacts));
-            var state = new KeyValueState();
-            var head = CheckpointReader.Load(folder.Store, state)!;
+            var (head, state) = StoredCheckpoint.Load(folder.Store);
+            Assert.NotNull(head);
             Assert.Equal(
                 (_state.Digest, _state.Applied, _state.Revision), (state.Digest, state.Applied, state.Revision));
             Assert.Equal((folder.PersistenceId, cluster, 3L), (head.Replica, head.Cluster, head.Base.ReplayFrom));
@@ -106,7 +100,7 @@ public sealed class BackupSpec : IDisposable
         foreach (var node in new[] { "a", "b", "c" })
         {
             using var folder = DataFolder.Open(Path.Combine(Restored, node), new NodeId(node));
-            Assert.Equal(_state.Applied, CheckpointReader.Load(folder.Store, new KeyValueState())!.Base.Applied);
+            Assert.Equal(_state.Applied, StoredCheckpoint.Load(folder.Store).State.Applied);
         }
     }
 
@@ -121,16 +115,12 @@ public sealed class BackupSpec : IDisposable
         Assert.Contains("is a directory", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void A_node_s_checkpoint_is_no_backup()
+    [Theory]
+    [InlineData("store-v5.db")]
+    [InlineData("store-v7.db")]
+    public void A_node_s_checkpoint_is_no_backup(string sample)
     {
-        using (var file = CheckpointFile.Open(File))
-        {
-            file.Begin(all: false);
-            file.Finish(new CheckpointHead(
-                "replica-n1", Cluster, _totals, LogBase.None with { Applied = _state.Applied }));
-        }
-
+        StoredCheckpoint.CopySample(sample, File);
         Refused("is the checkpoint of replica-n1, not a backup");
     }
 
@@ -149,9 +139,12 @@ public sealed class BackupSpec : IDisposable
         Assert.Equal(["a", "b"], Directory.GetDirectories(Restored).Select(Path.GetFileName).Order());
     }
 
-    [Fact]
-    public void Noise_anywhere_is_found()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Noise_anywhere_is_found(bool isSqlite)
     {
+        if (isSqlite) UseReleasedBackup();
         var good = System.IO.File.ReadAllBytes(File);
         var random = new Random(5);
         for (var i = 0; i < 60; i++)
@@ -163,11 +156,14 @@ public sealed class BackupSpec : IDisposable
         }
     }
 
-    [Fact]
-    public void More_or_fewer_bytes_at_its_end_are_found()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void More_or_fewer_bytes_at_its_end_are_found(bool isSqlite)
     {
+        if (isSqlite) UseReleasedBackup();
         var good = System.IO.File.ReadAllBytes(File);
-        foreach (var length in new[] { 1, 15, 16, 17, CheckpointFile.PageBytes })
+        foreach (var length in new[] { 1, 15, 16, 17, 32, 8192 })
         {
             System.IO.File.WriteAllBytes(File, good[..^length]);
             Refused("damaged");
@@ -179,19 +175,24 @@ public sealed class BackupSpec : IDisposable
     [Fact]
     public void One_of_a_build_before_seals_is_taken()
     {
-        using (var file = CheckpointFile.Open(File))
-        {
-            file.Begin(all: false);
-            file.Finish(new CheckpointHead(
-                "backup", Cluster, _totals, LogBase.None with
-                {
-                    Applied = _state.Applied,
-                    View = Actors.Protocol.View.None with { FrameSize = 8 << 20 },
-                }));
-            file.MakeSingle();
-        }
+        UseReleasedBackup();
+        var info = Backup.Verify(File);
+        // The checksum of the metadata ends with the name, and the seal follows the last page.
+        var log = (byte[])StoredCheckpoint.Execute(File, "SELECT log FROM checkpoint")!;
+        var t = info.Totals;
+        long[] numbers =
+        [
+            t.Revision, t.Keys, (long)t.Digest, t.Sessions, t.SessionBytes, t.Compacted, t.Leases, t.FirstChange,
+            t.LastChange, t.LeaseClock, t.Access,
+        ];
+        byte[][] fields =
+            [log, [.. numbers.SelectMany(BitConverter.GetBytes)], info.Cluster.ToByteArray(), [.. "backup"u8]];
+        var checksum = fields.Aggregate(0L, (seed, field) => (long)XxHash3.HashToUInt64(field, seed));
+        System.IO.File.WriteAllBytes(File, System.IO.File.ReadAllBytes(File)[..^16]);
+        StoredCheckpoint.Execute(
+            File, FormattableString.Invariant($"UPDATE checkpoint SET replica = 'backup', checksum = {checksum}"));
 
-        Assert.Equal(Info, Backup.Restore(File, Restored, ["a"]).Backup);
+        Assert.Equal(info.Totals, Backup.Restore(File, Restored, ["a"]).Backup.Totals);
     }
 
     [Fact]
@@ -209,29 +210,33 @@ public sealed class BackupSpec : IDisposable
     public void One_that_was_not_finished_is_refused()
     {
         System.IO.File.Delete(File);
-        var capture = new KeyValueState().Capture();
-        using (var file = CheckpointFile.Open(File))
-        {
-            file.Take(U(3), new StatePart());
-            Assert.Throws<BadBackupException>(() => Backup.Finish(file, Info with { At = U(3) }));
-        }
+        using (var file = CheckpointBuilder.Create(File))
+            Assert.Throws<BadBackupException>(() => Backup.Finish(file, Info));
 
         Refused("is incomplete");
     }
 
+    [Fact]
+    public void One_whose_index_lacks_keys_is_refused()
+    {
+        StoredCheckpoint.DropParts(File, StateKind.Keys);
+        Refused("0 of 300 keys");
+    }
+
     [Theory]
-    [InlineData("PRAGMA user_version = 7", "an incompatible version")]
+    [InlineData("PRAGMA user_version = 8", "an incompatible version")]
     [InlineData("PRAGMA application_id = 1", "is not a RecoverKV backup")]
-    [InlineData("DELETE FROM blocks WHERE start > x''", " of 300 keys")]
-    [InlineData("UPDATE blocks SET records = CAST(replace(records, 'k3', 'kx') AS BLOB)", "damaged")]
+    [InlineData("DELETE FROM blocks", "0 of 6 keys")]
+    [InlineData("UPDATE blocks SET records = substr(records, 2)", "damaged")]
     [InlineData("UPDATE sessions SET used = used + 1", "damaged")]
     [InlineData("UPDATE checkpoint SET uid = uid + 1, log = zeroblob(30)", "damaged")]
     [InlineData("DELETE FROM checkpoint", "is incomplete")]
     [InlineData("DROP TABLE blocks", "damaged")]
     [InlineData("UPDATE checkpoint SET replica = 'replica-n1'", "damaged")]
-    public void One_that_was_altered_is_refused(string change, string says)
+    public void One_of_an_earlier_format_that_was_altered_is_refused(string change, string says)
     {
-        Change(change);
+        UseReleasedBackup();
+        StoredCheckpoint.Execute(File, change);
         Refused(says);
     }
 }

@@ -1,7 +1,7 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
 
@@ -33,23 +33,19 @@ public abstract class CheckpointFileFixture : IDisposable
             capture.Uid, 12, 7, U(3), [new FactPiece(new UidRange(U(1), U(3)), 2, 6, 3, 99)],
             new Promised(E(4), new NodeId("n2")), View1(), U(5), U(2), Uid.Zero, U(5)));
 
-    private protected void Save(bool finish = true)
+    private protected void Save() => Save(State.Capture());
+
+    /// <summary>Replaces the checkpoint in the same steps as a node.</summary>
+    private protected void Save(StateCapture capture)
     {
-        using var file = CheckpointFile.Open(Store);
-        Save(file, finish);
+        StoredCheckpoint.Write(Store + CheckpointFile.Anew, capture, Head(capture));
+        CheckpointName.Give(Store + CheckpointFile.Anew, Store);
+        CheckpointName.Sync(Store);
     }
 
-    private protected void Save(CheckpointFile file, bool finish = true)
-    {
-        var capture = State.Capture();
-        file.Begin(capture.IsAll);
-        while (capture.Next(3, 1000) is { } part) file.Write(part);
-        if (finish) file.Finish(Head(capture));
-    }
+    private protected (CheckpointHead? Head, KeyValueState State) Load() => StoredCheckpoint.Load(Store);
 
-    private protected (CheckpointHead? Head, KeyValueState State) Load()
-    {
-        var state = new KeyValueState();
-        return (CheckpointReader.Load(Store, state), state);
-    }
+    private protected void UseSample(string name) => StoredCheckpoint.CopySample(name, Store);
+
+    private protected object? Execute(string sql) => StoredCheckpoint.Execute(Store, sql);
 }

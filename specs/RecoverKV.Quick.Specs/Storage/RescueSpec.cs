@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -57,10 +58,8 @@ public sealed class RescueSpec : IDisposable
         var core = new ReplicaCore(new ProtocolOptions { Self = member, Nodes = [member.Node], Run = 1, Seed = 0 });
         foreach (var fact in facts) core.Replay(fact);
         var made = core.Checkpoints.Begin()!;
-        using var file = CheckpointFile.Open(path);
-        file.Begin(all: true);
-        while (made.State.Next(100, 10_000) is { } part) file.Write(part);
-        file.Finish(new CheckpointHead(Identity.PersistenceIdOf(member), Store, made.State.Totals, made.Base));
+        var head = new CheckpointHead(Identity.PersistenceIdOf(member), Store, made.State.Totals, made.Base);
+        StoredCheckpoint.Write(path, made.State, head);
     }
 
     private Rescued Rescued(params string[] folders)
@@ -107,10 +106,9 @@ public sealed class RescueSpec : IDisposable
         {
             using var folder = DataFolder.Open(Path.Combine(Out, node), new NodeId(node));
             Assert.NotEqual(Store, folder.Cluster);
-            var state = new KeyValueState();
-            var head = CheckpointReader.Load(folder.Store, state)!;
+            var (head, state) = StoredCheckpoint.Load(folder.Store);
             Assert.Equal((expected.Digest, expected.Applied), (state.Digest, state.Applied));
-            Assert.Equal(4 * 1024 * 1024, head.Base.View.FrameSize);
+            Assert.Equal(4 * 1024 * 1024, head!.Base.View.FrameSize);
         }
     }
 
@@ -165,7 +163,7 @@ public sealed class RescueSpec : IDisposable
     public void What_one_that_was_ended_has_left_is_not_gone_on_with()
     {
         var left = Directory.CreateDirectory(Path.Combine(Out, "rescue.partial")).FullName;
-        using (var file = CheckpointFile.Open(Path.Combine(left, "rescued.rkv"))) file.Take(U(7), new StatePart());
+        CheckpointBuilder.Create(Path.Combine(left, "rescued.rkv")).Dispose();
         Rescued(Folder(1, [Accepted(First), Entries(1, 1, 20)]));
         Has(20);
     }
@@ -290,7 +288,7 @@ public sealed class RescueSpec : IDisposable
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
         var store = Path.Combine(one, CheckpointFile.Name);
-        if (isThere) Noise(store, 8192, 4096);
+        if (isThere) StoredCheckpoint.DamagePart(store, StateKind.Keys);
         else File.Delete(store);
         Rescued(one);
         if (isThere) Says($"{CheckpointFile.Name} cannot be used: ");
@@ -298,21 +296,21 @@ public sealed class RescueSpec : IDisposable
     }
 
     // Its checkpoint is of uid 20, and its journal does not reach back to the begin.
-    private string WithDamagedHistory(EntriesAppended last, string damage = "UPDATE history SET checksum = 5")
+    private string WithDamagedHistory(EntriesAppended last, bool isMissing = false)
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20), last], checkpointOf: 3);
         Execute(JournalOf(one), "DELETE FROM journal WHERE sequence_number < 2");
-        Execute(Path.Combine(one, CheckpointFile.Name), damage);
+        if (isMissing) StoredCheckpoint.DropParts(Path.Combine(one, CheckpointFile.Name), StateKind.History);
+        else StoredCheckpoint.DamagePart(Path.Combine(one, CheckpointFile.Name), StateKind.History);
         return one;
     }
 
     [Theory]
-    [InlineData("UPDATE history SET checksum = 5")]
-    [InlineData("DELETE FROM history")]
-    [InlineData("DROP TABLE history")]
-    public void A_checkpoint_whose_history_alone_is_damaged_counts_without_it(string damage)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_checkpoint_whose_history_alone_is_damaged_counts_without_it(bool isMissing)
     {
-        var rescued = Rescued(WithDamagedHistory(Entries(1, 41, 50, 40), damage));
+        var rescued = Rescued(WithDamagedHistory(Entries(1, 41, 50, 40), isMissing));
         Says($"the key history in {CheckpointFile.Name} is unusable and is discarded: ");
         Assert.Equal(rescued.Backup.Totals.Revision, rescued.Backup.Totals.Compacted);
         Has(50);
@@ -351,7 +349,7 @@ public sealed class RescueSpec : IDisposable
     public void A_journal_that_has_everything_keeps_the_history_that_is_damaged_in_the_checkpoint()
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
-        Execute(Path.Combine(one, CheckpointFile.Name), "DELETE FROM history");
+        StoredCheckpoint.DropParts(Path.Combine(one, CheckpointFile.Name), StateKind.History);
         Assert.Equal(0, Rescued(one).Backup.Totals.Compacted);
         Has(40);
     }

@@ -75,9 +75,8 @@ public sealed class RestoredLeasesSpec : IDisposable
     private KeyValueState Restore(RestoreEdit edit)
     {
         Backup.Restore(_folder.File("b"), _folder.File("new"), ["a", "b"], edit);
-        var (state, other) = (new KeyValueState(), new KeyValueState());
-        CheckpointReader.Load(_folder.File("new", "a", CheckpointFile.Name), state);
-        CheckpointReader.Load(_folder.File("new", "b", CheckpointFile.Name), other);
+        var state = StoredCheckpoint.Load(_folder.File("new", "a", CheckpointFile.Name)).State;
+        var other = StoredCheckpoint.Load(_folder.File("new", "b", CheckpointFile.Name)).State;
         Assert.Equal(state.Totals, other.Totals);
         return state;
     }

@@ -1,9 +1,11 @@
-using Microsoft.Data.Sqlite;
+using System.Globalization;
+using System.IO.Hashing;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.State.Capture;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Protocol;
 using static RecoverKV.Specs.Protocol.Given;
@@ -30,22 +32,18 @@ public sealed class RevisionStampsSpec : CheckpointFileFixture
         Save();
         Assert.Equal(Filled, StampsOf(Load().State));
 
-        File.Copy(Path.Combine(Repository.Root, "specs/RecoverKV.Specs/Storage/store-stamps.db"), Store, true);
+        UseSample("store-stamps.db");
         Assert.Equal(Filled, StampsOf(Load().State));
     }
 
     [Fact]
     public void A_transfer_carries_them_in_parts_of_bounded_size()
     {
-        for (var i = 0; i < 300; i++)
-        {
-            PutAt((uint)i / 7, $"{i / 2}{new string('u', 120)}");
-            if (i % 100 == 98) Save();
-        }
-
+        for (var i = 0; i < 300; i++) PutAt((uint)i / 7, $"{i / 2}{new string('u', 120)}");
         Save();
         var loader = new StateLoader(new KeyValueState());
-        foreach (var (_, chunk) in CheckpointReader.Parts(Store, null, null, 2000, inRows: false))
+        using var file = CheckpointFile.Open(Store);
+        foreach (var chunk in file.Chunks(null, 2000, inRows: false))
         {
             var bytes = StateCodec.Encode(chunk);
             Assert.InRange(bytes.Length, 1, 2000);
@@ -56,30 +54,24 @@ public sealed class RevisionStampsSpec : CheckpointFileFixture
     }
 
     [Theory]
-    [InlineData("DELETE FROM stamps WHERE first = 2", new uint[] { 5, 0, 5 })]
-    [InlineData(
-        "REPLACE INTO stamps SELECT 2, history_checksum, runs, checksum FROM stamps WHERE first = 1",
-        new uint[] { 5, 0, 5 })]
-    [InlineData("DROP TABLE stamps", new uint[] { 0, 0, 0 })]
-    public void Rows_that_an_older_release_wrote_are_unknown(string change, uint[] times)
+    [InlineData("DELETE FROM stamps")]
+    [InlineData("UPDATE stamps SET history_checksum = 1, checksum = {0}")]
+    [InlineData("DROP TABLE stamps")]
+    public void Rows_that_an_older_release_wrote_are_unknown(string change)
     {
-        for (var i = 0; i < 3; i++)
-        {
-            PutAt(5);
-            Save();
-        }
-
-        Execute(change);
+        Fill();
+        UseSample("store-stamps.db");
+        var checksum = (long)XxHash3.HashToUInt64((byte[])Execute("SELECT runs FROM stamps")!, seed: 1);
+        Execute(string.Format(CultureInfo.InvariantCulture, change, checksum));
         var state = Load().State;
-        Assert.Equal(times, StampsOf(state).Select(stamp => stamp.Time));
-        Assert.Equal((default, State.Digest), (state.StampOf(3), state.Digest));
+        Assert.Equal(new RevisionStamp[Filled.Length], StampsOf(state));
+        Assert.Equal(State.Digest, state.Digest);
     }
 
     [Fact]
-    public void Damaged_stamps_are_detected()
+    public void Damaged_stamps_of_an_earlier_format_are_detected()
     {
-        Fill();
-        Save();
+        UseSample("store-stamps.db");
         Execute("UPDATE stamps SET runs = substr(runs, 2)");
         Assert.Throws<FormatException>(() => Load());
     }
@@ -87,17 +79,13 @@ public sealed class RevisionStampsSpec : CheckpointFileFixture
     [Fact]
     public void They_are_kept_in_runs_and_compacted_with_the_history()
     {
-        for (var i = 0; i < 30; i++)
-        {
-            PutAt(1 + (uint)i / 10);
-            if (i % 10 == 9) Save();
-        }
-
+        for (var i = 0; i < 30; i++) PutAt(1 + (uint)i / 10);
         Assert.Equal(3 * StampRun.Bytes, State.Keys.HistoryBytes - State.History.Bytes);
         Run(9, null, new Compact(25));
         Save();
         Assert.Equal((StampRun.Bytes, 3u), (State.History.Stamps.Bytes, State.StampOf(25).Time));
-        Assert.Equal(1L, Execute("SELECT COUNT(*) FROM stamps"));
+        using var file = CheckpointFile.Open(Store);
+        Assert.Single(file.History().SelectMany(row => row.Stamps));
         Assert.Equal(0, State.RevisionAt(2).Low);
     }
 
@@ -163,11 +151,5 @@ public sealed class RevisionStampsSpec : CheckpointFileFixture
         var request = WriteRequestCodec.Create(1, State.Applied.Value, State.Applied.Value, [], command: command);
         if (user is not null) request = WriteRequestCodec.Stamp(request, Principal.Named(user));
         State.Apply(State.Applied.Next, request.At(time));
-    }
-
-    private object? Execute(string sql)
-    {
-        using var connection = CheckpointReader.Connect(Store, SqliteOpenMode.ReadWrite);
-        return JournalFile.Scalar(connection, sql);
     }
 }

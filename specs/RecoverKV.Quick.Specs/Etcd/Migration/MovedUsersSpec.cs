@@ -41,9 +41,9 @@ public sealed class MovedUsersSpec
             5, "r", [new(PermissionType.Read, KeyRange.OfBounds(default, new byte[1])),
                 new(PermissionType.Read, KeyRange.Only("k"))]));
         using var file = new MemoryStream();
-        var bolt = new BoltWriter(file);
+        var bolt = new BoltWriter(pageBytes: 4096);
         ExportedUsers.Write(bolt, state, null);
-        bolt.Finish();
+        bolt.WriteTo(file);
 
         var role = new BoltReader(file).Items(EtcdLayout.Roles).Select(
             item => Api.StoredRole.Parser.ParseFrom(item.Value.Span)).Single();
@@ -103,11 +103,11 @@ public sealed class MovedUsersSpec
     private static ImportedUsers Import(bool isEnabled, (byte[], byte[])[] roles, params (byte[], byte[])[] users)
     {
         using var file = new MemoryStream();
-        var bolt = new BoltWriter(file);
+        var bolt = new BoltWriter(pageBytes: 4096);
         bolt.Add(EtcdLayout.Auth, (EtcdLayout.AuthEnabled, [Convert.ToByte(isEnabled)]));
         bolt.Add(EtcdLayout.Roles, roles);
         bolt.Add(EtcdLayout.Users, users);
-        bolt.Finish();
+        bolt.WriteTo(file);
         var imported = new ImportedUsers();
         imported.Read(new BoltReader(file));
         return imported;
