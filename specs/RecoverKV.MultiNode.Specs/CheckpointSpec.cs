@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
@@ -44,19 +44,24 @@ public sealed class CheckpointSpec : MultiNodeSpec
     }
 
     [Fact]
-    public async Task Who_has_begun_to_read_a_checkpoint_may_have_a_newer_one_and_nobody_else()
+    public async Task A_reader_keeps_its_checkpoint_while_another_client_gets_a_newer_one()
     {
         var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 300, valueLength: 1000);
         var node = cluster.Nodes[1];
-        var name = node.Name;
-        await using var client = await RecoverKvClient.ConnectAsync([$"{node.Host}:{node.Port}"]);
-        await client.CheckpointAsync(name);
-        var first = await client.BackupPartAsync(name, -1, default, CancellationToken.None);
-        Assert.NotNull(StateCodec.DecodeChunk(first!.Part).Next);
-        await using (var other = await RecoverKvClient.ConnectAsync([$"{node.Host}:{node.Port}"]))
-            await Assert.ThrowsAsync<NotDoneException>(() => other.CheckpointAsync(name));
-        await client.CheckpointAsync(name);
+        await using var client = await RecoverKvClient.ConnectAsync(node.Endpoint);
+        await using var other = await RecoverKvClient.ConnectAsync(node.Endpoint);
+        await client.CheckpointAsync(node.Name);
+        var first = (await client.BackupPartAsync(node.Name, -1, default, default))!;
+        var begun = StateCodec.DecodeChunk(first.Part);
+
+        await Load.WriteAsync(cluster, "after", 10);
+        await cluster.AssertAllEqualAsync();
+        await other.CheckpointAsync(node.Name);
+
+        Assert.True((await other.BackupPartAsync(node.Name, -1, default, default))!.At > first.At);
+        var second = (await client.BackupPartAsync(node.Name, first.At, StateCodec.Encode(begun.Next!), default))!;
+        Assert.Equal((first.At, begun.Totals), (second.At, StateCodec.DecodeChunk(second.Part).Totals));
     }
 
     [Fact]
@@ -111,12 +116,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
         // What a client asks for says nothing of it.
         await client.BackupPartAsync(node.Name, -1, new byte[] { 99 }, CancellationToken.None);
         Assert.Null((await cluster.Client.StatusAsync(node))!.Reason);
-        using (var connection = new SqliteConnection(
-            $"Data Source={Path.Combine(node.Data, CheckpointFile.Name)};Pooling=False"))
-        {
-            connection.Open();
-            JournalFile.Execute(connection, "UPDATE blocks SET records = substr(records, 2) WHERE start = x''");
-        }
+        DamageFirstPart(Path.Combine(node.Data, CheckpointFile.Name));
 
         Task<BackupPart?> ReadAsync() => client.BackupPartAsync(node.Name, -1, default, CancellationToken.None);
         Assert.Equal(-1, (await ReadAsync())!.At);
@@ -144,7 +144,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
 
     private static long ChangesIn(string store)
     {
-        var totals = CheckpointReader.Part(store, null, null, 1)!.Value.Chunk.Totals;
+        var totals = CheckpointFile.HeadOf(store)!.Totals;
         return totals.LastChange - totals.FirstChange + 1;
     }
 
@@ -179,11 +179,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
         await CheckpointAsync(cluster, node);
         await node.CrashAsync();
         var store = Path.Combine(node.Data, CheckpointFile.Name);
-        using (var file = File.OpenWrite(store))
-        {
-            file.Position = 8192;
-            file.Write(new byte[512]);
-        }
+        DamageFirstPart(store);
 
         await cluster.StartAsync(node);
         await cluster.AssertAllEqualAsync();
@@ -212,7 +208,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
                 + "the whole journal [4205 CheckpointUnusable]",
                 Assert.Single(MemoryLogger.Lines(node.Log), l => l.Contains(whose)), StringComparison.Ordinal);
             await cluster.AssertAllEqualAsync();
-            Assert.Equal(whose, CheckpointReader.Head(store + CheckpointSnapshotStore.Damaged)!.Replica);
+            Assert.Equal(whose, CheckpointFile.HeadOf(store + CheckpointSnapshotStore.Damaged)!.Replica);
             Assert.Empty(Directory.GetDirectories(node.Data));
         }
     }
@@ -237,10 +233,10 @@ public sealed class CheckpointSpec : MultiNodeSpec
                 () => node.Run!.Completion.WaitAsync(TestCluster.Timeout));
             await node.CrashAsync();
             Assert.Equal(
-                $"{store} is the checkpoint of {whose}, not of {CheckpointReader.Head(own)!.Replica}, whose journal "
+                $"{store} is the checkpoint of {whose}, not of {CheckpointFile.HeadOf(own)!.Replica}, whose journal "
                 + $"begins at event N. Restore this node's own checkpoint. {JournalFile.HowToStartOver(store)}",
                 Regex.Replace(failure.Message, @"event \d+", "event N"));
-            Assert.Equal(whose, CheckpointReader.Head(store)!.Replica);
+            Assert.Equal(whose, CheckpointFile.HeadOf(store)!.Replica);
             Assert.Empty(Directory.GetDirectories(node.Data));
         }
 
@@ -261,13 +257,17 @@ public sealed class CheckpointSpec : MultiNodeSpec
         return [Copy(cluster.Nodes[1], copies.File("peer")), Copy(other.Nodes[0], copies.File("stranger"))];
     }
 
-    // By SQLite, as the node may run.
     private static string Copy(TestNode node, string to)
     {
-        using var from = CheckpointReader.OpenForReading(Path.Combine(node.Data, CheckpointFile.Name));
-        using var copy = CheckpointReader.Connect(to, SqliteOpenMode.ReadWriteCreate);
-        from.BackupDatabase(copy);
+        File.Copy(Path.Combine(node.Data, CheckpointFile.Name), to);
         return to;
+    }
+
+    private static void DamageFirstPart(string store)
+    {
+        using var file = new FileStream(store, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        file.Position = PartFormat.Preamble.Length + PartFormat.HeaderBytes;
+        file.Write(new byte[512]);
     }
 
     // Gives the replica whose checkpoint it is.
@@ -275,7 +275,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
     {
         JournalFile.Delete(store);
         File.Copy(checkpoint, store);
-        return CheckpointReader.Head(checkpoint)!.Replica;
+        return CheckpointFile.HeadOf(checkpoint)!.Replica;
     }
 
     [Fact]
@@ -288,7 +288,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
         var node = cluster.Nodes.First(n => n != sequencer);
         await CheckpointAsync(cluster, node);
         await node.CrashAsync();
-        var head = CheckpointReader.Load(Path.Combine(node.Data, CheckpointFile.Name), new KeyValueState())!;
+        var head = CheckpointFile.HeadOf(Path.Combine(node.Data, CheckpointFile.Name))!;
         Journals.Cut(Path.Combine(node.Data, JournalFile.Name), from: head.Base.Fact);
         // Nothing but the checkpoint tells of it.
         File.Delete(Path.Combine(node.Data, JournalCount.Name));

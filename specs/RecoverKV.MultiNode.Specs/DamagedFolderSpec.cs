@@ -78,7 +78,7 @@ public sealed class DamagedFolderSpec : MultiNodeSpec
         await TransferSpec.ForgetAsync(cluster, node);
         await node.CrashAsync();
         var store = Path.Combine(node.Data, CheckpointFile.Name);
-        if (damaged) Noise(store, 8192, 512);
+        if (damaged) Noise(store, 1024, 512);
         else File.Delete(store);
         await node.StartAsync();
         Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Timeout));

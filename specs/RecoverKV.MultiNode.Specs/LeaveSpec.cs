@@ -1,4 +1,3 @@
-using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
@@ -53,7 +52,7 @@ public sealed class LeaveSpec : MultiNodeSpec
         await leaving.LeaveAsync();
 
         // What is left for the next start would not be worth one.
-        var head = CheckpointReader.Load(Path.Combine(leaving.Data, CheckpointFile.Name), new KeyValueState())!;
+        var head = CheckpointFile.HeadOf(Path.Combine(leaving.Data, CheckpointFile.Name))!;
         Assert.InRange(head.Base.Applied.Value, Writes - Few, long.MaxValue);
         await cluster.StartAsync(leaving);
         await cluster.AssertAllEqualAsync();

@@ -8,7 +8,7 @@ namespace RecoverKV.MultiNode.Specs;
 public sealed class ObserverTransferSpec : MultiNodeSpec
 {
     [Fact]
-    public async Task The_donor_writes_a_checkpoint_for_a_backup_as_soon_as_the_observer_serves()
+    public async Task An_observer_copies_the_checkpoint_and_the_donor_writes_the_next_one()
     {
         var cluster = await StartClusterAsync(1, TransferSpec.Forgetful, tls: false);
         var donor = cluster["n1"];

@@ -6,6 +6,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs.ActorApi;
@@ -149,11 +150,7 @@ public sealed class ClusterActorSpec : MultiNodeSpec
 
         var root = Path.GetDirectoryName(_cluster.Nodes[0].Data)!;
         var backup = Path.Combine(root, "backup.rkv");
-        using (var file = CheckpointFile.Open(backup))
-        {
-            await foreach (var (info, chunk) in StateParts.ReadAsync(client, null, default))
-                StateParts.Save(file, info, chunk);
-        }
+        await BackupWriter.WriteAsync(StateParts.ReadAsync(client, null, default), backup);
 
         await remote.Ask<Written>(new Put("k", "lost"));
         await Task.WhenAll(_cluster.Nodes.Select(node => node.CrashAsync()));

@@ -3,6 +3,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Server;
+using RecoverKV.Server.Common;
 
 namespace RecoverKV.MultiNode.Specs.Membership;
 
@@ -22,9 +23,7 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
     private static async Task<string> BackupAsync(TestCluster cluster, RecoverKvClient client)
     {
         var path = Path.Combine(Root(cluster), "backup.rkv");
-        using var file = CheckpointFile.Open(path);
-        await foreach (var (info, chunk) in StateParts.ReadAsync(client, null, default))
-            StateParts.Save(file, info, chunk);
+        await BackupWriter.WriteAsync(StateParts.ReadAsync(client, null, default), path);
         return path;
     }
 

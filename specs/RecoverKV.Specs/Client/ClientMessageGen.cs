@@ -121,7 +121,8 @@ internal static class ClientMessageGen
                         d.Item1, d.Item2, d.Item3, d.Item4, d.Item5))),
             [typeof(StopNode)] = Of(
                 Gen.Select(Number, Gen.Bool, MaybeText).Select((i, c, s) => new StopNode(i, c, s))),
-            [typeof(CheckpointNode)] = Of(Number.Select(i => new CheckpointNode(i))),
+            [typeof(CheckpointNode)] = Of(
+                Gen.Select(Number, Gen.Enum<CheckpointPurpose>()).Select((i, p) => new CheckpointNode(i, p))),
             [typeof(BackupRequest)] = Of(
                 Gen.Select(Number, Number, Bytes, Number32)
                     .Select((i, a, b, m) => new BackupRequest(i, a, b) { MaxBytes = m })),

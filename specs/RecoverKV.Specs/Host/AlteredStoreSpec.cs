@@ -1,4 +1,3 @@
-using System.Text;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
@@ -24,7 +23,9 @@ public sealed class AlteredStoreSpec : IDisposable
         }
 
         var store = _folder.File("node2", CheckpointFile.Name);
-        Alter(store, "k2", "other");
+        // Nothing but the comparison with the other nodes can find this.
+        AlteredCheckpoint.Write(
+            store, key => [key.Key.Span.SequenceEqual("k2"u8) ? key with { Value = "other"u8.ToArray() } : key]);
         await using (var up = await RunningUp.StartWithSettingsAsync(_folder.Path))
         {
             await Poll.UntilAsync(() => Directory.GetDirectories(_folder.File("node2"), "retired-*").Length > 0);
@@ -33,30 +34,11 @@ public sealed class AlteredStoreSpec : IDisposable
             Assert.Equal("v2\n", (await up.RunAsync(["get", "k2"])).Output);
         }
 
-        Assert.Equal("v2"u8.ToArray(), Read(store).State.Find("k2")!.Value.ToArray());
+        var state = new KeyValueState();
+        using (var file = CheckpointFile.Open(store)) file.Load(state);
+        Assert.Equal("v2"u8.ToArray(), state.Find("k2")!.Value.ToArray());
     }
 
     private static async Task AllAliveAsync(RunningUp up) =>
         await Poll.UntilAsync(() => up.RunAsync(["status"]), status => status.Output.Split("ALIVE").Length == 4);
-
-    private static (CheckpointHead Head, KeyValueState State) Read(string store)
-    {
-        var state = new KeyValueState();
-        return (CheckpointReader.Load(store, state)!, state);
-    }
-
-    // With checksums that are right: nothing but the comparison with others can find it.
-    private static void Alter(string store, string key, string value)
-    {
-        var (head, state) = Read(store);
-        var before = state.Keys.Find(key)!.Value;
-        var after = before with { Value = Encoding.UTF8.GetBytes(value) };
-        var part = new StatePart();
-        part.Keys.Add(after);
-        using var file = CheckpointFile.Open(store);
-        file.Begin(all: false);
-        file.Write(part);
-        var digest = head.Totals.Digest - KeySpace.DigestOf(before) + KeySpace.DigestOf(after);
-        file.Finish(head with { Totals = head.Totals with { Digest = digest } });
-    }
 }

@@ -26,7 +26,7 @@ public sealed class BackupCommandSpec : IDisposable
                 (0, before),
                 (await up.RunAsync(["dump", "--at-one-point"])) is var dump ? (dump.Code, dump.Output) : default);
             Assert.Equal(2, (await up.RunAsync(["dump", "--at-one-point", "--stale"])).Code);
-            foreach (var left in new[] { ".1.partial", ".1.partial-wal", ".22.partial.new" })
+            foreach (var left in new[] { ".1.partial", ".1.partial-wal", ".22.partial" })
                 await File.WriteAllTextAsync(file + left, "half");
             // Of another place only what is a day old.
             foreach (var (of, days) in new[] { ("monday", 2), ("tuesday", 0) })

@@ -70,7 +70,7 @@ internal sealed class MeasuredState
         Apply(DeleteAll);
 
         AssertHeld("deleted");
-        Assert.NotEmpty(inFlight[1]!.Keys);
+        Assert.NotEmpty(inFlight[1]!.Rows);
     }
 
     private static Transaction DeleteAll => Puts([new TransactionOperation.Delete(KeyRange.All)]);

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints.Sqlite;
 using RecoverKV.Chaos;
 using RecoverKV.Host;
 using RecoverKV.Server.Spaces.Hosting;
@@ -101,7 +102,7 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     {
         var (file, restored) = (Copy($"Storage/store-v{format}.db"), NewPath());
         var state = new KeyValueState();
-        Assert.NotNull(CheckpointReader.Load(file, state));
+        using (var checkpoint = CheckpointFile.Open(file)) checkpoint.Load(state);
         MarkAsBackup(file, format);
 
         await ProgramAsync(["restore", file, restored, .. OneNode]);
@@ -134,6 +135,7 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     [InlineData("etcd-3.4")]
     [InlineData("etcd-3.5")]
     [InlineData("node-0.4.0")]
+    [InlineData("node-0.8.0")]
     public async Task A_snapshot_of_etcd_is_restored(string name)
     {
         var snapshot = NewPath();
@@ -287,13 +289,11 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
         var lines = new List<string>();
         for (var number = state.Totals.FirstChange; number <= state.Totals.LastChange; number++)
             lines.Add(Protocol.Text.Of(state.History[number]));
-        // This makes the next capture complete.
-        state.AbandonCapture();
         var (capture, keys) = (state.Capture(), 0);
         while (capture.Next(1000, 1 << 20) is { } part)
         {
-            keys += part.Keys.Count;
-            lines.AddRange(part.Keys.Select(key => $"{Protocol.Text.Of(key.Key)} {KeySpace.DigestOf(key):x16}"));
+            keys += part.KeyCount;
+            lines.AddRange(part.AllKeys.Select(key => $"{Protocol.Text.Of(key.Key)} {KeySpace.DigestOf(key):x16}"));
             lines.AddRange(part.Leases.Select(lease => $"lease {lease.Id} {lease.TimeToLive}"));
         }
 
@@ -306,18 +306,18 @@ public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDis
     // No command accepts the owner that these checkpoints name. Only the owner and the header's checksum change.
     private static void MarkAsBackup(string file, int format)
     {
+        var head = CheckpointFile.HeadOf(file)! with { Replica = "backup" };
         using var connection = new SqliteConnection($"Data Source={file};Pooling=False");
         connection.Open();
-        var head = CheckpointHead.Read(connection)! with { Replica = "backup" };
         var log = (byte[])JournalFile.Scalar(connection, "SELECT log FROM checkpoint")!;
         using var command = connection.CreateCommand();
         command.CommandText = "UPDATE checkpoint SET replica = 'backup', checksum = $checksum";
-        command.Parameters.AddWithValue("$checksum", (long)Checksum(head, log, format));
+        command.Parameters.AddWithValue("$checksum", (long)Checksum(null, head, log, format));
         command.ExecuteNonQuery();
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern ulong Checksum(CheckpointHead head, byte[] log, long format);
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    private static extern ulong Checksum(SqliteCheckpoint? type, CheckpointHead head, byte[] log, long format);
 
     private string Copy(string sample, string? target = null)
     {

@@ -18,7 +18,6 @@ public sealed class SpaceSharesSpec
         await using var pool = await StartAsync(1);
         await pool.Admin.CreateSpaceAsync("a", new() { QuotaBytes = 320 * MiB });
         var (client, data) = (await pool.ConnectAsync("a"), new DirectoryInfo(pool.DirectoriesOn("node1")[0]));
-        // Each value takes a page of twice its size.
         var (share, value) = (SpaceDisk.For(16 * MiB), new string('v', 4100));
         using (var file = File.Create(Path.Combine(data.CreateSubdirectory("damaged-1").FullName, "journal.db")))
             file.SetLength(share);
@@ -36,8 +35,7 @@ public sealed class SpaceSharesSpec
             Assert.InRange(Size(), 0, share);
         }
 
-        // The rewrite of an oversized checkpoint may exceed the share by its write-ahead log.
-        long Size() => data.GetFiles().Sum(file => file.Exists && file.Name != "store.db.anew-wal" ? file.Length : 0);
+        long Size() => data.GetFiles().Sum(file => file.Exists ? file.Length : 0);
 
         async Task OverwriteAsync()
         {

@@ -35,7 +35,7 @@ public sealed class SessionHeapSpec
     {
         var (random, value, uid) = (new Random(1), new byte[valueBytes], 0L);
         var before = GC.GetTotalMemory(forceFullCollection: true);
-        var table = new SessionTable(SessionLimits.Standard, 1 << 20) { MemoryLimit = limit };
+        var table = new SessionTable(SessionLimits.Standard) { MemoryLimit = limit };
         for (var i = 0; i < sessions; i++)
         {
             var session = ++uid;

@@ -109,11 +109,11 @@ public sealed class ImportSpec : IDisposable
             await AssertFailsAsync(3, "etcd compacted the revision that was being copied", etcd.Url);
         }
 
-        _meanwhile = (Comparing, () => AlterAsync(record => record with { Value = "w"u8.ToArray() }));
+        _meanwhile = (Comparing, () => AlterAsync(record => [record with { Value = "w"u8.ToArray() }]));
         await AssertFailsAsync(3, "verification .* the key \"k\" differs", etcd.Url);
-        _meanwhile = (Comparing, () => AlterAsync(r => r with { Fields = r.Fields with { Version = 9 } }));
+        _meanwhile = (Comparing, () => AlterAsync(r => [r with { Fields = r.Fields with { Version = 9 } }]));
         await AssertFailsAsync(3, "verification .* the key \"k\" differs", etcd.Url);
-        _meanwhile = (Comparing, () => AlterAsync(record => record with { Key = "z"u8.ToArray() }));
+        _meanwhile = (Comparing, () => AlterAsync(record => [record, record with { Key = "z"u8.ToArray() }]));
         await AssertFailsAsync(3, "verification .* etcd does not have the key \"z\"", etcd.Url);
 
         _meanwhile = null;
@@ -320,13 +320,9 @@ public sealed class ImportSpec : IDisposable
         return (await watch.NextAsync()).CompactRevision > revision;
     }
 
-    // Writes a changed version of the first key into the copy, with valid checksums.
-    private Task AlterAsync(Func<KeyRecord, KeyRecord> change)
+    private Task AlterAsync(Func<KeyRecord, KeyRecord[]> change)
     {
-        var path = Path.Combine(Target, ImportRun.Partial);
-        var (at, chunk) = CheckpointReader.Part(path, null, null, 1000)!.Value;
-        using var file = CheckpointFile.Open(path);
-        file.Take(at, new StatePart { Keys = { change(chunk.Part.Keys[0]) } });
+        AlteredCheckpoint.Write(Path.Combine(Target, ImportRun.Partial), change);
         return Task.CompletedTask;
     }
 

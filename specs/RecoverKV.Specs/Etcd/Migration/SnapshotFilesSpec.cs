@@ -11,7 +11,8 @@ using RecoverKV.Specs.Monitoring;
 namespace RecoverKV.Specs.Etcd.Migration;
 
 /// <summary>The committed samples, and damaged files. Each sample has greeting=hello at revision 3, and the user root
-/// with the password "secret". The one from a node contains a backup of format 6.</summary>
+/// with the password "secret". That of 0.4.0 contains a backup of format 6. That of 0.8.0 has an appendix, and at
+/// revision 2 a value of 5,000 bytes that the appendix takes from the database.</summary>
 public sealed class SnapshotFilesSpec : IDisposable
 {
     private const int Page = 4096;
@@ -24,6 +25,7 @@ public sealed class SnapshotFilesSpec : IDisposable
     [InlineData("etcd-3.4")]
     [InlineData("etcd-3.5")]
     [InlineData("node-0.4.0")]
+    [InlineData("node-0.8.0")]
     public async Task A_sample_is_restored_with_its_password(string sample)
     {
         Assert.Equal(0, (await RestoreAsync(Sample(sample))).Code);
@@ -37,6 +39,7 @@ public sealed class SnapshotFilesSpec : IDisposable
     [Theory]
     [InlineData("etcd-3.5")]
     [InlineData("node-0.4.0")]
+    [InlineData("node-0.8.0")]
     public async Task A_cut_file_is_refused(string sample)
     {
         var whole = Sample(sample);
@@ -45,6 +48,21 @@ public sealed class SnapshotFilesSpec : IDisposable
             await AssertRefusedAsync(whole[..length], "cut off");
             await AssertRefusedAsync(whole[..(length + 32)], "cut off|checksum");
         }
+    }
+
+    [Fact]
+    public async Task The_appendix_of_a_sample_rebuilds_a_backup_with_a_value_that_only_the_database_has()
+    {
+        var (sample, value) = (Sample("node-0.8.0"), Enumerable.Repeat((byte)'v', 5000).ToArray());
+        var backup = _folder.File("rkv");
+        await File.WriteAllBytesAsync(_folder.File("snapshot"), sample);
+
+        Assert.True(SnapshotFile.Read(_folder.File("snapshot"), (_, _) => { }, file => file.TryExtractBackup(backup)));
+
+        Assert.Equal(1, sample.AsSpan().Count(value));
+        Assert.Equal(1, (await File.ReadAllBytesAsync(backup)).AsSpan().Count(value));
+        var info = Backup.Verify(backup);
+        Assert.Equal((false, 1, 3), (info.IsFromEtcd, info.Totals.Keys, info.Totals.Revision));
     }
 
     [Theory]
@@ -67,10 +85,10 @@ public sealed class SnapshotFilesSpec : IDisposable
     public async Task Only_documented_storage_versions_are_read(string version, int code)
     {
         using var file = new MemoryStream();
-        var bolt = new BoltWriter(file);
+        var bolt = new BoltWriter(Page);
         bolt.Add(EtcdLayout.Meta, (EtcdLayout.StorageVersion, System.Text.Encoding.ASCII.GetBytes(version)));
         foreach (var bucket in "key lease auth authUsers authRoles alarm".Split(' ')) bolt.Add(bucket);
-        bolt.Finish();
+        bolt.WriteTo(file);
 
         var run = await RestoreAsync([.. file.ToArray(), .. SHA256.HashData(file.ToArray())]);
 

@@ -1,10 +1,14 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Grpc.Core;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Monitoring;
 using static RecoverKV.Specs.Etcd.EtcdClient;
+using KeyValue = RecoverKV.Server.Etcd.Api.KeyValue;
 
 namespace RecoverKV.Specs.Etcd.Migration;
 
@@ -20,8 +24,6 @@ public sealed class SnapshotSpec : IDisposable
 
     private string Restored => _folder.File("restored");
 
-    private string[] Temporary => Directory.GetFiles(_folder.File("old/a"), "*.outgoing*");
-
     public void Dispose() => _folder.Dispose();
 
     [ProgramFact("etcdctl", SourceEtcd.Remedy)]
@@ -33,7 +35,6 @@ public sealed class SnapshotSpec : IDisposable
 
         await SourceEtcd.EtcdctlAsync(old.Url, "snapshot", "save", Saved);
 
-        Assert.Empty(Temporary);
         // The store's id, the uid and the digest exist only in the backup.
         var backup = await CommandRun.OfAsync(["backup", _folder.File("b"), "--contact", old.Settings.Self.Endpoint]);
         var described = (await CommandRun.OfAsync(["verify", Saved])).Output[Saved.Length..].TrimEnd();
@@ -66,14 +67,18 @@ public sealed class SnapshotSpec : IDisposable
         await File.WriteAllBytesAsync(Saved, whole);
         Assert.Equal(0, (await CommandRun.OfAsync(["verify", Saved])).Code);
 
-        // In the hash, the padding, the seal and the data.
+        // In the hash, the padding, the index and the data.
         foreach (var fromEnd in new[] { 1, 32, 100, 530, 544, 8192, whole.Length / 2 })
         {
             byte[] altered = [.. whole];
             altered[^fromEnd] ^= 1;
             await AssertRefusedAsync(altered, "is damaged");
-            await AssertRefusedAsync(whole[..^fromEnd], "is damaged");
+            // Without its hash, RecoverKV's format is a whole backup, which has its own checksums.
+            if (format == "etcd" || fromEnd != 32) await AssertRefusedAsync(whole[..^fromEnd], "is damaged");
         }
+
+        await File.WriteAllBytesAsync(Saved, whole[..^32]);
+        Assert.Equal(format == "etcd" ? 3 : 0, (await CommandRun.OfAsync(["verify", Saved])).Code);
     }
 
     [ProgramFact("etcdctl", SourceEtcd.Remedy)]
@@ -104,52 +109,109 @@ public sealed class SnapshotSpec : IDisposable
         }
     }
 
+    [ProgramFact("etcdutl", SourceEtcd.NewerRemedy)]
+    public async Task A_snapshot_has_each_large_value_once_and_restores_whole_here_and_in_etcd()
+    {
+        await using var old = await StartAsync(megabytes: 0);
+        await using var native = await RecoverKvClient.ConnectAsync(old.Settings.Self.Endpoint);
+        var random = new Random(1);
+        var values = Enumerable.Range(0, 30).Select(i => random.GetString("abcdefgh", 5000 + 3000 * i)).ToList();
+        // Each key has two earlier versions.
+        foreach (var (i, value) in values.Index()) await old.Client.PutAsync($"large/{i % 10}", value);
+        await native.DeleteAsync("large/9");
+        await native.PutAsync("expiring", "v"u8.ToArray(), new PutOptions { TimeToLive = TimeSpan.FromHours(1) });
+        var uids = await UidsAsync(native);
+        await native.AddUserAsync("root", "secret");
+        await native.GrantRoleAsync("root", "root");
+        var versions = await VersionsAsync(old.Client);
+
+        await SourceEtcd.EtcdctlAsync(old.Url, "snapshot", "save", Saved);
+
+        var whole = await File.ReadAllBytesAsync(Saved);
+        Assert.All(values, value => Assert.Equal(1, whole.AsSpan().Count(B(value[..100]).Span)));
+        Assert.InRange(whole.Length, 0, 1.2 * values.Sum(value => value.Length));
+
+        using var etcd = await SourceEtcd.RestoreAsync(Saved, isNewer: true);
+        Assert.Equal(versions, await VersionsAsync(etcd.Client));
+        Assert.NotEqual(0, (await etcd.Client.RangeAsync(new() { Key = B("expiring") })).Kvs.Single().Lease);
+        // This needs the user root with its role. etcd cannot check a password that was set in RecoverKV.
+        await SourceEtcd.EtcdctlAsync(etcd.Url, "user", "revoke-role", "root", "root");
+
+        var run = await CommandRun.OfAsync(["restore", Saved, Restored, "--nodes", "a", "--keep-revision"]);
+        Assert.True(run.Code == 0, run.Error);
+        await using var restored = await DirectoryNode.StartAsync(Restored);
+        Assert.Equal(versions, await VersionsAsync(restored.Client));
+        await using var again = await RecoverKvClient.ConnectAsync(restored.Settings.Self.Endpoint);
+        Assert.Equal(uids, await UidsAsync(again));
+        await again.EnableAuthAsync();
+        Assert.NotEmpty(await restored.Client.LoginAsync("root", "secret"));
+        using var checkpoint = CheckpointFile.Open(Path.Combine(Restored, "a", CheckpointFile.Name));
+        Assert.Equal(TimeSpan.FromHours(1).TotalMilliseconds, Assert.Single(checkpoint.Leases()).TimeToLive);
+
+        static async Task<List<(Key, long)>> UidsAsync(RecoverKvClient client) =>
+            await client.ScanAsync(KeyRange.All).Select(item => (item.Key, item.Version.Uid)).ToListAsync();
+
+        // Leases are left out, because etcd needs one for a key with a TTL.
+        static async Task<List<KeyValue>> VersionsAsync(EtcdClient client)
+        {
+            var all = new List<KeyValue>();
+            for (var at = (await DirectoryNode.AllAsync(client)).Header.Revision; at > 1; at--)
+                all.AddRange((await client.RangeAsync(new() { Key = B("a"), RangeEnd = B("z"), Revision = at })).Kvs);
+            all.ForEach(version => version.Lease = 0);
+            return all;
+        }
+    }
+
     [Fact]
-    public async Task Snapshots_take_turns_and_a_client_that_goes_away_leaves_no_file()
+    public async Task A_client_that_reads_nothing_is_cut_off()
     {
         // More than the buffers of a connection hold.
         await using var node = await StartAsync(megabytes: 16);
-        using var other = new EtcdClient(node.Settings.Etcd.Port);
-        using var first = node.Client.Stream<SnapshotResponse>(Method);
-        await first.AskAsync(new SnapshotRequest());
-        using var second = other.Stream<SnapshotResponse>(Method);
-        var waiting = second.AskAsync(new SnapshotRequest());
-
-        await Assert.ThrowsAsync<TimeoutException>(() => waiting.WaitAsync(TimeSpan.FromMilliseconds(700)));
-        first.Dispose();
-        await waiting;
-        Assert.Single(Temporary);
-        second.Dispose();
-
-        await Poll.UntilAsync(() => Temporary.Length == 0, TimeSpan.FromSeconds(30));
-    }
-
-    [Fact]
-    public async Task A_client_that_reads_nothing_loses_its_turn()
-    {
-        await using var node = await StartAsync(megabytes: 16);
         node.Budget.Timeout = TimeSpan.FromSeconds(1);
-        using var other = new EtcdClient(node.Settings.Etcd.Port);
-        using var first = node.Client.Stream<SnapshotResponse>(Method);
-        await first.AskAsync(new SnapshotRequest());
-        using var second = other.Stream<SnapshotResponse>(Method);
+        using var call = node.Client.Stream<SnapshotResponse>(Method);
+        await call.AskAsync(new SnapshotRequest());
 
-        Assert.NotEmpty((await second.AskAsync(new SnapshotRequest())).Blob);
+        await Poll.UntilAsync(() => node.Budget.Calls == 0, TimeSpan.FromSeconds(30));
+
+        await Assert.ThrowsAsync<RpcException>(async () => await call.ResponseStream.ReadAllAsync().CountAsync());
     }
 
     [Fact]
-    public async Task A_node_removes_what_a_crash_has_left_and_refuses_a_snapshot_that_would_exceed_its_quota()
+    public async Task A_snapshot_needs_no_file_and_no_space_in_the_data_directory()
     {
-        await (await StartAsync(megabytes: 0)).DisposeAsync();
-        await File.WriteAllTextAsync(_folder.File("old/a/store.db.outgoing"), "left by a crash");
-        await using var node = await DirectoryNode.StartAsync(_folder.File("old"), "quota.disk = 64MiB");
-        Assert.Empty(Temporary);
+        await using var node = await StartAsync(megabytes: 16, "quota.disk = 256MiB");
+        var data = node.Settings.Data;
+        await using var native = await RecoverKvClient.ConnectAsync(node.Settings.Self.Endpoint);
+        await using (var ballast = File.Create(Path.Combine(data, "ballast"))) ballast.SetLength(256 << 20);
+        await Poll.UntilAsync(
+            () => Record.ExceptionAsync(() => native.PutAsync($"{Guid.NewGuid()}", "v")), e => e is StoreFullException);
+        await native.CheckpointAsync("a");
+        var before = Files();
 
-        await using (var ballast = File.Create(_folder.File("old/a/ballast"))) ballast.SetLength(64 << 20);
         using var call = node.Client.Stream<SnapshotResponse>(Method);
-        var failure = await Assert.ThrowsAsync<RpcException>(() => call.AskAsync(new SnapshotRequest()));
-        Assert.Equal(StatusCode.ResourceExhausted, failure.StatusCode);
-        Assert.Contains("in the node's data directory", failure.Status.Detail, StringComparison.Ordinal);
+        await using (var file = File.Create(Saved))
+        {
+            (await call.AskAsync(new SnapshotRequest())).Blob.WriteTo(file);
+            Assert.Equal(before, Files());
+            await foreach (var response in call.ResponseStream.ReadAllAsync()) response.Blob.WriteTo(file);
+        }
+
+        Assert.Equal(0, (await CommandRun.OfAsync(["verify", Saved])).Code);
+
+        // A node with a full disk may begin a checkpoint at any time.
+        string[] Files() => [.. Directory.GetFiles(data).Where(f => !f.Contains(CheckpointFile.Anew)).Order()];
+    }
+
+    [Fact]
+    public async Task A_node_removes_the_temporary_snapshot_that_a_crash_of_0_7_0_has_left()
+    {
+        var left = _folder.File("old/a/store.db.outgoing");
+        await (await StartAsync(megabytes: 0)).DisposeAsync();
+        await File.WriteAllTextAsync(left, "left by a crash");
+
+        await using var node = await StartAsync(megabytes: 0);
+
+        Assert.False(File.Exists(left));
     }
 
     private async Task<DirectoryNode> StartAsync(int megabytes, string settings = "")

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Etcd;
@@ -46,12 +48,12 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await AssertSharesAccessAsync(last);
         await RestartSpareAsync(upgrade: false);
 
-        // A new controller creates a space on old nodes. Then the old release opens what the new one has written.
+        // A new controller creates a space on old nodes. The old release refuses the checkpoints of the new one.
         await MoveSequencerAsync(first);
         await StartSpaceAsync("newer");
         await AssertSharesAccessAsync(first);
         foreach (var client in _spaces.Prepend(_client)) await client.CheckpointAsync(first.Name);
-        await RestartAsync(first, upgrade: false);
+        await AssertEarlierReleaseRefusesAsync(first);
 
         // A new node gets the catalogue and all replicas from old nodes.
         await RestartWithoutDataAsync(first, upgrade: true);
@@ -72,12 +74,11 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await RestartSpareAsync(upgrade: true);
 
         // The whole pool goes back, and forward again. Each time, the first node follows sequencers of the other
-        // release in every space.
-        foreach (var upgrade in new[] { false, true })
-        {
-            foreach (var node in _members) await RestartAsync(node, upgrade);
-            await RestartSpareAsync(upgrade);
-        }
+        // release in every space. Only the spare has written no checkpoint, so it goes back with its data.
+        foreach (var node in _members) await RestartWithoutDataAsync(node, upgrade: false);
+        await RestartSpareAsync(upgrade: false);
+        foreach (var node in _members) await RestartAsync(node, upgrade: true);
+        await RestartSpareAsync(upgrade: true);
 
         await AssertServesSpacesAsync();
         await FinishAsync();
@@ -240,6 +241,29 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         Start(node, upgrade);
         await SettleAsync();
         Assert.Equal(identities, Array.ConvertAll(files, File.ReadAllText));
+    }
+
+    // The node then runs this release again, with its data.
+    private async Task AssertEarlierReleaseRefusesAsync(UpgradedNode node)
+    {
+        await FinishEtcdAtAsync(node);
+        await node.StopAsync();
+        var before = Files();
+        Start(node, upgrade: false);
+
+        Assert.NotEqual(0, await node.ExitCodeAsync());
+
+        Assert.Contains(node.Lines, line => line.Contains("format version 7", StringComparison.Ordinal));
+        Assert.Equal(before, Files());
+        Start(node, upgrade: true);
+        await SettleAsync();
+
+        List<(string, string)> Files() =>
+        [
+            .. Directory.GetFiles(node.Data, "*", SearchOption.AllDirectories).Order()
+                .Where(file => Path.GetFileName(file) is "identity" or CheckpointFile.Name)
+                .Select(file => (file, Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))),
+        ];
     }
 
     private async Task RestartWithoutDataAsync(UpgradedNode node, bool upgrade)
