@@ -1,5 +1,7 @@
 using System.Text;
 using Google.Protobuf;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
@@ -20,6 +22,7 @@ internal static class ArchiveTargets
         Contents("manifest", _ => Valid.Manifest, bytes => Valid with { Manifest = bytes }),
         Contents("part", _ => Inside(Valid.Part).ToArray(), bytes => Valid with { Part = Field(1, bytes) }),
         RecordOfPart("key", 1),
+        RowOfKeys(),
         RecordOfPart("session", 2),
         RecordOfPart("totals", 4),
         RecordOfPart("history", 6),
@@ -49,6 +52,21 @@ internal static class ArchiveTargets
         return Contents(name, _ => records[at].Bytes, bytes => Valid with
         {
             Part = Field(1, [.. records.SelectMany((old, i) => Field(old.Field, i == at ? bytes : old.Bytes))]),
+        });
+    }
+
+    // The input replaces the single keys, which only the snapshots of earlier releases have.
+    private static Target RowOfKeys()
+    {
+        var chunk = StateCodec.DecodeChunk(Valid.Part);
+        var (row, length) = (new byte[Valid.Part.Length + chunk.Part.Keys.Count * KeyBlock.MaxNumbers], 0);
+        foreach (var key in chunk.Part.Keys)
+            length += KeyBlock.Write(row.AsSpan(length), key.Key.Span, key.Value.Span, key.Fields);
+        chunk.Part.Keys.Clear();
+        var rest = Inside(StateCodec.Encode(chunk)).ToArray();
+        return Contents("row of keys", _ => row[..length], bytes => Valid with
+        {
+            Part = Field(1, [.. Field(Actors.Schema.Peer.StateChunk.RowsFieldNumber, bytes), .. rest]),
         });
     }
 

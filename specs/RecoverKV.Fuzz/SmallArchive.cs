@@ -93,7 +93,7 @@ internal sealed record SmallArchive(Point Start, byte[] Manifest, byte[] Part, b
         var (capture, whole) = (state.Capture(), new StatePart());
         while (capture.Next(100, 1 << 20) is { } part)
         {
-            whole.Rows.AddRange(part.Rows);
+            whole.Keys.AddRange(part.AllKeys);
             whole.Leases.AddRange(part.Leases);
             whole.History.AddRange(part.History);
             whole.Sessions.AddRange(part.Sessions);
