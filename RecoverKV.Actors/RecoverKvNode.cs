@@ -16,6 +16,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Threading;
@@ -114,8 +115,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>What its connections use.</summary>
     internal ListenerContext Network { get; }
 
-    /// <inheritdoc cref="ISpaceHost.Volume"/>
-    internal ISharedVolume? Volume => NodeHost.Of(System).Space.Volume;
+    /// <inheritdoc cref="DataFolder.Checkpoints"/>
+    internal OpenCheckpoints Checkpoints => _folder.Checkpoints;
 
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }
@@ -293,6 +294,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <exception cref="AskTimeoutException">The replica is not running.</exception>
     internal Task<T> AskAsync<T>(ArchiveFeed.Request request, CancellationToken cancellation) =>
         _supervisor.Ask<T>(request, TimeSpan.FromSeconds(request is ArchiveFeed.Read ? 30 : 3), cancellation);
+
+    /// <summary>A reader has found the checkpoint damaged, so the replica writes a new one.</summary>
+    internal void RepairCheckpoint(Exception cause) =>
+        _supervisor.Tell(new Storage.Scan.DiskScan.Damage(_folder.Store, cause));
 
     /// <summary>Authenticates the clients of its fronts.</summary>
     internal NodeAccess Access => field ??= NodeAccess.Of(System);

@@ -385,7 +385,10 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     /// <exception cref="NotDoneException">The node cannot write a checkpoint, or did not finish within 30 times
     /// <see cref="RecoverKvClientOptions.Deadline"/>.</exception>
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
-        RunAsync("checkpoint", () => Admin.CheckpointAsync(node, cancellationToken));
+        CheckpointAsync(node, CheckpointPurpose.Save, cancellationToken);
+
+    internal Task<string> CheckpointAsync(string node, CheckpointPurpose purpose, CancellationToken cancellation) =>
+        RunAsync("checkpoint", () => Admin.CheckpointAsync(node, purpose, cancellation));
 
     /// <inheritdoc cref="Connection.Administration.StatusAtOtherContactsAsync"/>
     internal Task<IEnumerable<NodeStatus>> StatusAtOtherContactsAsync(CancellationToken cancellation) =>

@@ -1,14 +1,11 @@
-using Microsoft.Data.Sqlite;
-using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Server;
 using RecoverKV.Server.Backups;
 using RecoverKV.Server.Common;
 
 namespace RecoverKV.Client;
 
-/// <summary>Takes backups. A backup is a node's SQLite file, so the client's own package cannot write one.</summary>
+/// <summary>Takes backups. A backup has a node's file format, so the client's own package cannot write one.</summary>
 public static class RecoverKvBackupExtensions
 {
     /// <summary>
@@ -22,8 +19,7 @@ public static class RecoverKvBackupExtensions
     /// <exception cref="IOException">The file exists, or cannot be written. Or it was written, but the pool has other
     /// key spaces and the client names none; <c>Space=default</c> asks for the default space alone.</exception>
     /// <exception cref="NotDoneException">The cluster is unavailable, or the user may not take backups.</exception>
-    /// <exception cref="NotSupportedException">The client is another implementation of the interface, or the process
-    /// uses an unsuitable SQLite library.</exception>
+    /// <exception cref="NotSupportedException">The client is another implementation of the interface.</exception>
     public static Task<long> BackupAsync(
         this IRecoverKvClient client, string path, CancellationToken cancellationToken = default)
     {
@@ -43,7 +39,6 @@ public static class RecoverKvBackupExtensions
         };
         try
         {
-            SqliteLibrary.Check();
             BackupWriter.RemoveAbandoned(path);
             var parts = StateParts.ReadAsync(connected, null, cancellation);
             var info = await BackupWriter.SaveAsync(path, file => BackupWriter.WriteAsync(parts, file));
@@ -53,12 +48,7 @@ public static class RecoverKvBackupExtensions
                     + "with a client that names it, and the default space with Space=default.")
                 : info.Totals.Revision;
         }
-        catch (NodeFailedException e)
-        {
-            throw new NotSupportedException($"A backup needs the same SQLite library as a node. {e.Message}", e);
-        }
-        catch (Exception e) when (
-            e is BadBackupException or SqliteException or FormatException or UnauthorizedAccessException)
+        catch (Exception e) when (e is BadBackupException or FormatException or UnauthorizedAccessException)
         {
             throw new IOException($"The backup to {path} failed: {e.Message}", e);
         }

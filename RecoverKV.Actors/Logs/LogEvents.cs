@@ -86,7 +86,6 @@ internal static class LogEvents
     public static readonly LogEventType HistoriesDiffer = new(3008, nameof(HistoriesDiffer), Information);
     public static readonly LogEventType DigestsDiffer = new(3009, nameof(DigestsDiffer), Warning);
     public static readonly LogEventType StateTransferRestarted = new(3010, nameof(StateTransferRestarted), Warning);
-    public static readonly LogEventType WritesSlowed = new(3011, nameof(WritesSlowed), Warning);
     public static readonly LogEventType StateTransferGivenUp = new(3012, nameof(StateTransferGivenUp), Warning);
     public static readonly LogEventType HistoryCopied = new(3013, nameof(HistoryCopied), Information);
 
@@ -123,8 +122,6 @@ internal static class LogEvents
     public static readonly LogEventType CheckpointWritten = new(4200, nameof(CheckpointWritten), Information);
     public static readonly LogEventType CheckpointLoaded = new(4201, nameof(CheckpointLoaded), Information);
     public static readonly LogEventType CheckpointFailed = new(4202, nameof(CheckpointFailed), Warning);
-    public static readonly LogEventType IncrementalCheckpointFailed =
-        new(4203, nameof(IncrementalCheckpointFailed), Warning);
     public static readonly LogEventType CheckpointDamaged = new(4204, nameof(CheckpointDamaged), Warning);
     public static readonly LogEventType CheckpointUnusable = new(4205, nameof(CheckpointUnusable), Warning);
     public static readonly LogEventType BackupReadFailed = new(4206, nameof(BackupReadFailed), Warning);

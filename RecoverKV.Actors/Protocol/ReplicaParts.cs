@@ -59,7 +59,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Acknowledger = new Acknowledger(context, Journal, Log, Leadership, Forwarding);
         Synchronization = new Synchronization(context, Journal, Log);
         var receivers = new Receivers(context, Log, Checkpoints, Quota);
-        Source = new RepairSource(context, Log, Checkpoints, receivers, fetches);
+        Source = new RepairSource(context, Log, receivers, fetches);
         Transfer = new StateTransfer(context, Service, this, Journal, Log, Isolation, fetches);
         Gaps = new GapRepair(context, Journal, Log, Synchronization, Isolation, fetches, Transfer, Acknowledger);
         Recovery = new DataLossRecovery(context, Service, this, Log, Reads, Watches, Synchronization, Gaps);
@@ -75,7 +75,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
-            Acknowledger, Gaps, Recovery, Election, Rest, Notes, receivers, Uplink);
+            Acknowledger, Gaps, Recovery, Election, Rest, Notes, Uplink);
     }
 
     public ServiceState Service { get; } = new();

@@ -10,15 +10,12 @@ namespace RecoverKV.Actors.Replica;
 /// Gives the archiver of this process the applied log. The archiver pulls, and nothing is queued for it, so a slow
 /// archive cannot delay the replica. It can read as far back as a peer can. Used by the replica's actor only.
 /// </summary>
-internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpointer checkpoints, DiskSpaceMonitor disk)
+internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder)
 {
-    private static readonly TimeSpan HoldTime = TimeSpan.FromMinutes(2);
-
     private readonly JournalReader _journal = new(folder);
     private readonly LogMarks _marks = new();
     private readonly long _storedAtStart = core.Contiguous.Value;
     private long _fetched;
-    private TimeSpan _heldUntil = TimeSpan.MinValue;
 
     /// <summary>A request of the archiver.</summary>
     public abstract record Request;
@@ -29,12 +26,8 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
     /// <summary>Asks for a <see cref="Run"/> of applied entries of about so many bytes at most.</summary>
     public sealed record Read(long First, long Last, int MaxBytes) : Request;
 
-    /// <summary>Postpones routine checkpoints for a while, or no longer. The response is the first
-    /// <see cref="LogMark"/> at or above a uid.</summary>
-    public sealed record HoldCheckpoint(bool IsHeld, long Uid) : Request;
-
-    /// <summary>Makes the replica write its checkpoint anew. The response is true.</summary>
-    public sealed record CheckpointUnreadable(Exception Cause) : Request;
+    /// <summary>Asks for the first <see cref="LogMark"/> at or above a uid.</summary>
+    public sealed record GetMark(long Uid) : Request;
 
     /// <summary>Where the replica stands.</summary>
     /// <param name="Cluster">Its cluster; empty until that has formed.</param>
@@ -67,10 +60,6 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
             isLate));
     }
 
-    /// <summary>The journal grows while the checkpoint is held, which must not fill the disk.</summary>
-    public void Tick(TimeSpan now) => checkpoints.IsHeldForArchive =
-        now < _heldUntil && !core.IsDiskFull && disk.Size.Used < disk.Size.Limit / 4 * 3;
-
     public void Handle(TimeSpan now, Request request, IActorRef sender)
     {
         switch (request)
@@ -84,13 +73,8 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
             case Read read:
                 Serve(read, sender);
                 break;
-            case CheckpointUnreadable damage:
-                checkpoints.IsDamaged(damage.Cause);
-                sender.Tell(true);
-                break;
-            case HoldCheckpoint hold:
-                _heldUntil = hold.IsHeld ? now + HoldTime : TimeSpan.MinValue;
-                sender.Tell(_marks.Covering(hold.Uid, hold.Uid).FirstOrDefault(_marks.KeepLast()));
+            case GetMark mark:
+                sender.Tell(_marks.Covering(mark.Uid, mark.Uid).FirstOrDefault(_marks.KeepLast()));
                 break;
         }
     }

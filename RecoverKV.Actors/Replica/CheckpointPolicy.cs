@@ -20,13 +20,13 @@ internal sealed class CheckpointPolicy(CheckpointSettings settings)
     // a second.
     private readonly long _minWrites = settings.Writes / 10;
 
-    // A quiet node takes a checkpoint after one write per this many keys. That many random writes change most pages of
-    // the file, so more writes would hardly add to its cost. At lower write rates the threshold falls in proportion,
-    // which keeps the cost per second constant.
-    private const int KeysPerWrite = 4;
+    // Between two checkpoints, there is at least one write for so many bytes of the state. On a quiet node the
+    // threshold falls with the write rate, which keeps the cost per second constant.
+    private const int BytesPerWrite = 512;
 
-    // While a peer reads the checkpoint, the journal may grow to this multiple of `checkpoint.bytes`, plus twice the
-    // size of the checkpoint.
+    // After large deletions, a checkpoint is written for the disk space that it frees, but not for less than this.
+    private const long MinFreedBytes = 4 * 1024 * 1024;
+
     private const int TransferFactor = 4;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private TimeSpan? _since;
@@ -57,46 +57,52 @@ internal sealed class CheckpointPolicy(CheckpointSettings settings)
     }
 
     // A restart must also load the checkpoint, so each of its keys is subtracted from the writes allowed between
-    // checkpoints. The result is at least the setting divided by this, because large checkpoints cost more.
+    // checkpoints. The result is at least the setting divided by this.
     private const int MinWritesDivisor = 3;
 
-    /// <summary>The number of keys in the last checkpoint.</summary>
-    public long SavedKeys { get; set; }
+    /// <summary>The number of keys in the last checkpoint, and its size.</summary>
+    public (long Keys, long Bytes) Saved { get; set; }
+
+    /// <summary>The bytes left until the disk counts as full.</summary>
+    public long SpareBytes { get; set; } = long.MaxValue / 2;
+
+    /// <summary>The limit of the entries that the journal keeps for a peer that copies a checkpoint.</summary>
+    public long BacklogLimit => TransferFactor * settings.Bytes + 2 * Saved.Bytes;
 
     /// <summary>
-    /// How far a checkpoint is overdue, as a share of the settings: 0.1 is a tenth of <c>checkpoint.writes</c> or
-    /// <c>checkpoint.bytes</c>. It is negative until a checkpoint is due.
+    /// How far a checkpoint is overdue: 0.1 is a tenth of the writes or bytes between two. It is negative until one is
+    /// due. A large state takes them less often, so that the cost of a write does not grow with the state.
     /// </summary>
     /// <param name="writes">The writes since the last checkpoint.</param>
     /// <param name="bytes">Their size.</param>
-    public double OverdueShare(long writes, long bytes) => Math.Max(
-        (double)(writes - Math.Max(settings.Writes - SavedKeys, settings.Writes / MinWritesDivisor)) / settings.Writes,
-        (double)(bytes - settings.Bytes) / settings.Bytes);
-
-    /// <summary>By how much the journal may grow after a checkpoint of this size that is being read.</summary>
-    public long JournalLimit(long size) => TransferFactor * settings.Bytes + 2 * size;
+    public double OverdueShare(long writes, long bytes)
+    {
+        var forSize = Saved.Bytes / BytesPerWrite;
+        var maxWrites = Math.Max(forSize, Math.Max(settings.Writes - Saved.Keys, settings.Writes / MinWritesDivisor));
+        var maxBytes = Math.Max(settings.Bytes, Math.Min(Saved.Bytes, bytes + SpareBytes) / 2);
+        return Math.Max(
+            (double)(writes - maxWrites) / Math.Max(forSize, settings.Writes), (double)(bytes - maxBytes) / maxBytes);
+    }
 
     /// <summary>Whether a checkpoint should begin.</summary>
     /// <param name="writes">The writes since the last checkpoint, or the compacted changes if there are more.</param>
     /// <param name="bytes">The size of those writes.</param>
-    /// <param name="keys">The current number of keys.</param>
-    /// <param name="transferSize">The size of the last checkpoint if a peer or a backup is reading it, otherwise
-    /// null.</param>
+    /// <param name="size">The estimated size of the next checkpoint.</param>
     /// <param name="isFull">Whether the disk is full, so that the journal should be truncated as soon as
     /// possible.</param>
-    public bool IsDue(long writes, long bytes, long keys, long? transferSize, bool isFull)
+    public bool IsDue(long writes, long bytes, long size, bool isFull)
     {
-        // A checkpoint that a peer is reading is kept, until the journal after it grows too large.
-        if (transferSize is { } size) return bytes >= JournalLimit(size);
         if (isFull) return writes > 0;
         // Nothing is due before the rates are known, so that a node that has just started comes into service first.
         return IsKnown && (OverdueShare(writes, bytes) >= 0
-            || IsQuiet && writes >= Math.Max(_minWrites, keys / KeysPerWrite * _writesPerSecond / QuietWrites));
+            || IsQuiet && writes >= Math.Max(_minWrites, size / BytesPerWrite * _writesPerSecond / QuietWrites)
+            || !HasWriteLoad && writes > 0 && Saved.Bytes > 2 * size + MinFreedBytes);
     }
 
     /// <summary>
     /// Whether a checkpoint before a graceful stop takes less time than it saves at the next start. Writing a key takes
     /// somewhat longer than replaying a write.
     /// </summary>
-    public bool IsWorthBeforeStop(long writes, long keys) => writes >= _minWrites && writes >= 2 * keys;
+    public bool IsWorthBeforeStop(long writes, long keys, long size) =>
+        writes >= Math.Max(_minWrites, 2 * Math.Max(keys, size / BytesPerWrite));
 }

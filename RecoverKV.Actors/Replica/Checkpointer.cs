@@ -5,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -16,7 +17,8 @@ namespace RecoverKV.Actors.Replica;
 /// actor uses it.
 /// </summary>
 /// <remarks>A checkpoint normally runs throttled, one part at a time. It catches up, with no pauses and several parts
-/// in flight, when it is overdue or the disk is full, or when a client or a shutdown waits for it.</remarks>
+/// in flight, when it is overdue or the disk is full, when writes threaten to overrun its capture, or when a client or
+/// a shutdown waits for it.</remarks>
 /// <param name="core">The replica.</param>
 /// <param name="folder">The replica's data directory.</param>
 /// <param name="settings">The writes and bytes between two checkpoints.</param>
@@ -30,83 +32,86 @@ internal sealed class Checkpointer(
     ILoggingAdapter log, Uid last, long lastKeys)
 {
     // A client needs a checkpoint that begins after its request. It is in _asking until one begins, and then in
-    // _waiting until that one is durable.
+    // _waiting until that one is durable, or for a backup until it can be read.
     private const int MaxAsking = 64;
-    private readonly List<(IActorRef Client, long Id)> _asking = [];
-    private readonly List<(IActorRef Client, long Id)> _waiting = [];
+    private readonly CheckpointRequests _asking = new(gateway), _waiting = new(gateway);
 
     private const int PartRecords = 512;
     private const int PartBytes = 256 * 1024;
 
-    // A checkpoint catches up once it is overdue by this share of `checkpoint.writes` or `checkpoint.bytes`.
+    // A checkpoint catches up once it is overdue by this share of the writes or bytes between two.
     private const double CatchUpShare = 0.2;
 
     // Parts in flight while catching up. Under full load, the writer's request for a part queues behind batches of
     // writes, and takes about ten times as long as writing the part.
     internal const int PartsAhead = 16;
 
+    // Enough for that many parts, unless their values are large.
+    private const long MaxBytesAhead = 8 * 1024 * 1024;
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
-    // The minimum time between checkpoints that free little of a full disk.
+    // The minimum pause between checkpoints that free little of a full disk, and as a multiple of their duration.
+    private const int FullDiskFactor = 4;
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(2);
 
-    // The client that was just answered may be a backup. It gets this long to start reading the checkpoint before
-    // another client's request replaces it.
-    private static readonly TimeSpan BackupGrace = TimeSpan.FromSeconds(1);
-    private TimeSpan _claimedUntil = TimeSpan.MinValue;
-    private readonly CheckpointPolicy _policy = new(settings) { SavedKeys = lastKeys };
-    private readonly ShrinkPolicy _shrink = new();
-    private Checkpoint? _current;
-    private Task? _historySynced;
+    private readonly CheckpointPolicy _policy = new(settings)
+    {
+        Saved = (lastKeys, new FileInfo(folder.Store) is { Exists: true } file ? file.Length : 0),
+    };
+
+    // The sizes of the commands that the writer has not completed yet.
+    private readonly Queue<long> _inFlight = new();
+    private Attempt? _current;
     private Action? _stopAction;
     private bool _isBlocked;
-
-    // The last checkpoint left its write-ahead log at full length, for the next one to reuse.
-    private bool _hasKeptWal;
 
     // The last checkpoint may have left entries in the journal for peers. On a full disk the next one drops them.
     private bool _hasKeptEntries = last > Uid.Zero;
 
-    // The existing checkpoint is damaged; the checkpoint in progress replaces a damaged one.
-    private bool _isDamaged, _isAnew;
-
-    // Until a checkpoint that began after the damage was found is durable.
+    // Each until a checkpoint that began after the damage was found is durable.
+    private int _damageFound, _damageRepaired;
     private bool _isJournalDamaged;
     private TimeSpan _notBefore = TimeSpan.MinValue;
     private Uid _lastUid = last;
     private long _lastBytes;
-    private long _currentBytes;
-
-    // The commands that the writer has not completed yet.
-    private int _inFlight;
-    private readonly PartsInFlight _parts = new();
 
     // R13: the first change in the key history of the last checkpoint.
     private long _lastChange = core.State.History.First;
-
-    // The size of the checkpoint file.
-    private long _fileBytes = new FileInfo(folder.Store) is { Exists: true } file ? file.Length : 0;
 
     // The time of the checkpoint that this process found, and the monotonic time of the last one that it wrote. The
     // wall clock may be set after the start.
     private readonly DateTime? _foundAt = last > Uid.Zero ? File.GetLastWriteTimeUtc(folder.Store) : null;
     private long? _savedAt;
 
+    /// <summary>The checkpoint in progress, with the applied bytes and the damage found when it began.</summary>
+    private sealed record Attempt(
+        Checkpoint Checkpoint, long AppliedBytes, int Damage, bool RewritesJournal, Task? HistorySynced)
+    {
+        public long BegunAt { get; } = Stopwatch.GetTimestamp();
+
+        /// <summary>Whether writes have pressed or overrun a capture of this checkpoint.</summary>
+        public bool IsPressed { get; set; }
+    }
+
     /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
-    /// <summary>Whether the archiver is reading the checkpoint. That postpones routine checkpoints as a peer's transfer
-    /// does, but not one that a client asks for.</summary>
-    public bool IsHeldForArchive { get; set; }
+    /// <inheritdoc cref="CheckpointPolicy.SpareBytes"/>
+    public long SpareBytes
+    {
+        get => _policy.SpareBytes;
+        set => _policy.SpareBytes = value;
+    }
 
-    /// <summary>Replaces a damaged journal with the events that a new checkpoint needs.</summary>
-    public Action<LogBase>? RewriteJournal { get; init; }
+    /// <summary>Replaces the journal's contents with the events that a new checkpoint needs.</summary>
+    public Func<LogBase, Task<ReplicaJournal.Rewritten>>? RewriteJournal { get; init; }
 
     /// <inheritdoc cref="DiskHistory.Sync"/>
     public Func<Task>? SyncHistory { get; init; }
 
     /// <summary>The memory of the parts that the writer has not completed yet.</summary>
-    public long HeldBytes => _parts.HeldBytes(core.State.History);
+    public long HeldBytes => _inFlight.Sum();
 
     /// <summary>Whether no checkpoint is in progress or asked for.</summary>
     public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
@@ -114,26 +119,36 @@ internal sealed class Checkpointer(
     /// <summary>When the existing checkpoint was completed, by the wall clock; null if there is none.</summary>
     public DateTime? SavedAt => _savedAt is { } at ? DateTime.UtcNow - Stopwatch.GetElapsedTime(at) : _foundAt;
 
+    // The writes and bytes applied since the last checkpoint began.
+    private long Writes => core.Applied - _lastUid;
+
+    private long Bytes => core.State.AppliedBytes - _lastBytes;
+
+    private bool IsDamaged => _damageFound > _damageRepaired;
+
+    // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
+    private bool IsDue => core.IsDiskFull && _hasKeptEntries || !WouldEndTransfer && _policy.IsDue(
+        Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.State.FileBytes, core.IsDiskFull);
+
+    // A disk without space for a replaced checkpoint would make a peer start again after each routine one. The journal
+    // may then take three quarters of the space that there is.
+    private bool WouldEndTransfer => !core.IsDiskFull && SpareBytes + Bytes < _policy.Saved.Bytes
+        && Bytes < 3 * SpareBytes && core.RepairSource.Receivers.AnyCopiesLatest;
+
+    // The rewrite of the journal copies what is written during the checkpoint, while new writes wait.
+    private bool IsOverdue => _isJournalDamaged || _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
+
     /// <summary>Starts a checkpoint if one is due, or resumes one that had to wait.</summary>
     public void Tick(TimeSpan now)
     {
         _policy.Measure(now, core.Applied);
-        core.RepairSource.Receivers.Sizes = (Bytes, _policy.JournalLimit(_fileBytes), _fileBytes);
-        _shrink.IsEager = core.IsLimitedByShare && core.IsDiskFull && !_hasKeptEntries;
-        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointBusy(now))
-        {
-            // A new checkpoint would abort the transfer.
-            Answer(
-                _asking, false,
-                "a peer or a backup is reading its last checkpoint; try again later, or use another node");
-        }
-
+        core.RepairSource.Receivers.Sizes = (_policy.BacklogLimit, _policy.Saved.Bytes, SpareBytes);
         if (core.TakesState)
-            Answer(_asking, false, "this replica is still receiving its state from a peer; see "
+            _asking.Answer(false, "this replica is still receiving its state from a peer; see "
                 + $"`recoverkv status{core.Options.Remedies.SpaceArgument}`");
         if (_current is not null)
         {
-            if (_isBlocked) Resume(now);
+            if (_isBlocked) Resume();
             ReportJournalFailure();
         }
         else if (_stopAction is { } then)
@@ -141,43 +156,12 @@ internal sealed class Checkpointer(
             _stopAction = null;
             BeginLast(then);
         }
-        else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
-            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsDue(now) || IsShrinkDue(now))))
+        else if (!core.TakesState && !core.IsPaused
+            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsDue)))
         {
-            Begin(shrinks: !core.RepairSource.IsCheckpointInUse(now) && _shrink.Begin(now, _fileBytes, core.State));
-        }
-        else if (_hasKeptWal && !_policy.HasWriteLoad)
-        {
-            _hasKeptWal = false;
-            writer.Tell(CheckpointWriter.MoveLog.Instance);
+            Begin();
         }
     }
-
-    // The checkpoint cannot finish before the journal is writable again. Clients get an error instead of waiting.
-    private void ReportJournalFailure()
-    {
-        if (core.JournalTrouble is not { } trouble || !_isBlocked || core.Checkpoints.MayFinish(_current!)) return;
-        var why = $"the disk is not accepting writes: {trouble}";
-        Answer(_waiting, false, why);
-        Answer(_asking, false, why);
-    }
-
-    // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
-    private bool IsDue(TimeSpan now) => _policy.IsDue(
-        Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull) && !core.RepairSource.Receivers.AnyAdvances(now)
-        || core.IsDiskFull && _hasKeptEntries && !IsBeingRead(now);
-
-    private bool IsBeingRead(TimeSpan now) => IsHeldForArchive || core.RepairSource.IsCheckpointInUse(now);
-
-    // Under write load, the next regular checkpoint shrinks the file.
-    private bool IsShrinkDue(TimeSpan now) =>
-        !_policy.HasWriteLoad && !IsBeingRead(now) && _shrink.IsDue(now, _fileBytes, core.State);
-
-    // The writes and bytes applied since the last checkpoint began.
-    private long Writes => core.Applied - _lastUid;
-
-    private long Bytes => core.State.AppliedBytes - _lastBytes;
 
     /// <summary>
     /// R8, R10: prepares a graceful stop. Writes a last checkpoint if that takes less time than the replay it saves,
@@ -185,16 +169,11 @@ internal sealed class Checkpointer(
     /// </summary>
     public void BeginLast(Action then)
     {
-        var isWorth = _isDamaged || _isAnew || _policy.IsWorthBeforeStop(Writes, core.KeyCount);
+        var isWorth = IsDamaged || _policy.IsWorthBeforeStop(Writes, core.KeyCount, core.State.FileBytes);
         if (isWorth && _current is null && !core.TakesState && !core.IsPaused) Begin();
         // During a pause, Tick calls this again.
-        if (!isWorth || _current is null && !core.IsPaused)
-        {
-            then();
-            return;
-        }
-
-        _stopAction = then;
+        if (!isWorth || _current is null && !core.IsPaused) then();
+        else _stopAction = then;
     }
 
     /// <summary>Counts reads, so that a node that is busy with reads is not taken for idle.</summary>
@@ -203,71 +182,28 @@ internal sealed class Checkpointer(
     /// <summary>A client requests a checkpoint of the current state.</summary>
     public void Ask(CheckpointNode request, IActorRef client)
     {
-        if (_asking.Count < MaxAsking) _asking.Add((client, request.Id));
+        // One that this process has written has the current format.
+        if (request.Purpose == CheckpointPurpose.Backup && Writes == 0 && _savedAt is not null && !IsDamaged)
+            client.Tell(new AdminReply(request.Id, true, ""), gateway);
+        else if (_asking.Count < MaxAsking) _asking.Add(client, request);
         else client.Tell(new AdminReply(request.Id, false, "too many checkpoint requests; try again later"), gateway);
     }
 
     /// <summary>The replica stops. Waiting clients get an error, because their connections may stay open.</summary>
-    public void Stop()
-    {
-        const string Why = "the replica stopped before the checkpoint was written";
-        Answer(_waiting, false, Why);
-        Answer(_asking, false, Why);
-    }
+    public void Stop() => RefuseAll("the replica stopped before the checkpoint was written");
 
     /// <summary>The writer has completed a command and requests more.</summary>
-    public void Next(TimeSpan now)
+    public void Next()
     {
-        _parts.KeepLast(--_inFlight);
-        Resume(now);
+        _inFlight.TryDequeue(out _);
+        Resume();
     }
 
-    private void Resume(TimeSpan now)
+    /// <summary>The existing checkpoint cannot be read. The next one replaces it.</summary>
+    public void CheckpointIsDamaged(Exception cause)
     {
-        if (_current is not { } current) return;
-        _isBlocked = false;
-        var catchesUp = IsOverdue || core.IsDiskFull || _stopAction is not null || _waiting.Count + _asking.Count > 0;
-        // At most two parts per call, so that the replica is never blocked for long.
-        var wanted = catchesUp ? Math.Min(PartsAhead, _inFlight + 2) : 1;
-        while (_inFlight < wanted && !_parts.IsFull && current.State.Next(PartRecords, PartBytes) is { } part)
-        {
-            _inFlight++;
-            _parts.Add(part);
-            writer.Tell(new CheckpointWriter.Write(part, IsThrottled: !catchesUp));
-        }
-
-        if (_inFlight > 0) return;
-        // The checkpoint starts again if its file was found damaged in the meantime, or a large delete has overrun it.
-        if ((_isDamaged || current.State.IsOverrun) && !core.IsPaused)
-        {
-            _isDamaged |= _isAnew;
-            Begin();
-        }
-        else if (_isDamaged || !core.Checkpoints.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
-        else
-        {
-            _hasKeptWal = _stopAction is null && IsOverdue && _policy.HasWriteLoad;
-            writer.Tell(new CheckpointWriter.Finish(
-                new CheckpointHead(folder.PersistenceId, core.Cluster, current.State.Totals, current.Base),
-                _hasKeptWal, _historySynced));
-        }
-    }
-
-    // A peer is reading the existing checkpoint and would have to start over if it changed. The new one therefore
-    // waits, unless it is urgent or the existing one is damaged.
-    private bool WouldAbortTransfer(TimeSpan now) =>
-        core.RepairSource.IsCheckpointInUse(now) && !IsDue(now) && !core.IsDiskFull && !_isAnew
-        && _stopAction is null && _waiting.Count == 0
-        && (_asking.Count == 0 || core.RepairSource.IsCheckpointBusy(now));
-
-    // The rewrite of a damaged journal copies what is written during the checkpoint, while new writes wait.
-    private bool IsOverdue => _isJournalDamaged || _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
-
-    /// <summary>The existing checkpoint cannot be read. The next one is written from memory to a new file.</summary>
-    public void IsDamaged(Exception cause)
-    {
-        if (_isDamaged || _isAnew) return;
-        _isDamaged = true;
+        if (IsDamaged) return;
+        _damageFound++;
         Trouble = $"the checkpoint is damaged and is being rewritten: {cause.OneLine()}";
         log.Write(LogEvents.CheckpointDamaged, Trouble);
     }
@@ -276,31 +212,34 @@ internal sealed class Checkpointer(
     public void JournalIsDamaged(Exception cause)
     {
         if (_isJournalDamaged) return;
-        _isJournalDamaged = _isDamaged = true;
+        (_isJournalDamaged, _damageFound) = (true, _damageFound + 1);
         Trouble = $"the journal is damaged and is being replaced by a checkpoint: {cause.OneLine()}";
         log.Write(LogEvents.JournalDamaged, Trouble);
     }
 
+    /// <summary>The checkpoint can be read.</summary>
+    public void Offered() => _waiting.Take(CheckpointPurpose.Backup).Answer(true, "");
+
     /// <summary>The checkpoint is durable.</summary>
     public void Done(TimeSpan now, CheckpointWriter.Done done)
     {
+        var (attempt, keys, uid) = (_current!, done.Head.Totals.Keys, done.Head.Base.Applied);
         log.Write(
-            LogEvents.CheckpointWritten,
-            $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {ByteSize.Down(done.Bytes)}",
-            ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
-        core.Checkpoints.Saved(_current!);
-        if (_isJournalDamaged && !_isDamaged) RewriteJournal?.Invoke(done.Head.Base);
-        _isJournalDamaged &= _isDamaged;
-        _savedAt = Stopwatch.GetTimestamp();
-        _shrink.Done(done.Bytes);
-        (_current, _isAnew) = (null, false);
-        if (!_isDamaged) Trouble = null;
-        (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
-        (_lastBytes, _fileBytes, _policy.SavedKeys) = (_currentBytes, done.Bytes, done.Head.Totals.Keys);
+            LogEvents.CheckpointWritten, $"Checkpoint of {keys} keys at uid {uid}, {ByteSize.Down(done.Bytes)}",
+            ("keys", keys), ("uid", uid.Value), ("bytes", done.Bytes));
+        if (attempt.RewritesJournal) core.RepairSource.Receivers.Clear();
+        core.Checkpoints.Saved(attempt.Checkpoint);
+        var text = $"{keys} keys at uid {uid}, {done.Bytes} bytes";
+        // A reader of a damaged file would otherwise report it again.
+        if (attempt.Damage > _damageRepaired) _ = OwnThread.Run(() => folder.Checkpoints.GiveWay(0));
+        if (attempt.RewritesJournal) _ = RewriteAsync(attempt, _waiting.Take(CheckpointPurpose.Erase), text);
+        (_current, _savedAt, _damageRepaired) = (null, Stopwatch.GetTimestamp(), attempt.Damage);
+        if (!IsDamaged) (Trouble, _isJournalDamaged) = (null, false);
+        (_lastUid, _lastChange) = (uid, done.Head.Totals.FirstChange);
+        (_lastBytes, _policy.Saved) = (attempt.AppliedBytes, (keys, done.Bytes));
         if (core.IsDiskFull && !_hasKeptEntries && _policy.OverdueShare(Writes, Bytes) < 0)
-            _notBefore = now + FullDiskInterval;
-        if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + BackupGrace;
-        Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
+            _notBefore = now + Times.Max(FullDiskInterval, FullDiskFactor * Stopwatch.GetElapsedTime(attempt.BegunAt));
+        _waiting.Answer(true, text);
         // This checkpoint may have begun long before the stop, in which case another one is worthwhile.
         if (_stopAction is not { } then) return;
         _stopAction = null;
@@ -310,68 +249,94 @@ internal sealed class Checkpointer(
     /// <summary>The checkpoint failed. The previous one remains valid.</summary>
     public void Failed(TimeSpan now, Exception cause)
     {
-        var wasFull = _current?.State.IsAll ?? true;
-        _shrink.Failed();
-        _parts.KeepLast(0);
+        _inFlight.Clear();
         core.Checkpoints.Abandon();
         _current = null;
-        // Try a full checkpoint. It does not depend on the existing file, which may be damaged or gone, and after large
-        // deletions it may need less space.
-        if (!wasFull)
-        {
-            if (!JournalFile.IsPassing(cause))
-                log.Write(
-                    LogEvents.IncrementalCheckpointFailed,
-                    $"The incremental checkpoint failed; writing a full one: {cause.OneLine()}");
-            if (core.IsPaused)
-            {
-                // Tick begins it when the request that is being applied is complete.
-                _asking.AddRange(_waiting);
-                _waiting.Clear();
-                return;
-            }
-
-            Begin();
-        }
-
-        if (_current is not null) return;
-        (_isDamaged, _isAnew) = (_isDamaged || _isAnew, false);
-        var why = JournalFile.IsPassing(cause) ? JournalFile.InWords(cause, CheckpointFile.Name) : cause.OneLine();
+        var why = DurableFiles.IsFull(cause) ? JournalFile.InWords(cause) : cause.OneLine();
         var trouble = $"cannot write a checkpoint (will retry): {why}";
-        if (Trouble is null) log.Write(LogEvents.CheckpointFailed, trouble);
-        Trouble = trouble;
-        _notBefore = now + RetryInterval;
-        Answer(_waiting, false, $"the checkpoint was not written: {why}");
+        if (Trouble != trouble) log.Write(LogEvents.CheckpointFailed, trouble);
+        (Trouble, _notBefore) = (trouble, now + RetryInterval);
+        _waiting.Answer(false, $"the checkpoint was not written: {why}");
         _stopAction?.Invoke();
         _stopAction = null;
     }
 
-    private void Begin(bool shrinks = false)
+    private void Begin()
     {
-        if (_isDamaged || shrinks) core.Checkpoints.Abandon();
+        var erases = _asking.Has(CheckpointPurpose.Erase) || _waiting.Has(CheckpointPurpose.Erase);
+        var rewrites = erases || _isJournalDamaged;
+        if (erases) core.State.Sessions.DropPrevious();
         // A replay reads the events of the entries that are in memory.
-        if (_isJournalDamaged) core.Entries.Evict(core.Applied, 0);
-        var replaces = _current is { State.IsOverrun: true };
-        _current = core.Checkpoints.Begin();
-        if (_current is null)
+        if (rewrites) core.Entries.Evict(core.Applied, 0);
+        _asking.MoveTo(_waiting);
+        if (core.Checkpoints.Begin(keepsEntries: !rewrites) is not { } checkpoint)
         {
-            Answer(_asking, false, "this replica cannot trust the data on its disk; see "
+            _current = null;
+            RefuseAll("this replica cannot trust the data on its disk; see "
                 + $"`recoverkv status{core.Options.Remedies.SpaceArgument}`");
             return;
         }
 
-        if (_isJournalDamaged) _current = _current with { Base = _current.Base.Cut(0) };
-        _historySynced = SyncHistory?.Invoke();
-        _waiting.AddRange(_asking);
-        _asking.Clear();
-        (_currentBytes, _inFlight, _hasKeptEntries) = (core.State.AppliedBytes, 1, !core.IsDiskFull);
-        (_isAnew, _isDamaged) = (_isDamaged, false);
-        writer.Tell(new CheckpointWriter.Begin(_current.State.IsAll ? null : _lastUid, _isAnew, shrinks, replaces));
+        _current = new Attempt(checkpoint, core.State.AppliedBytes, _damageFound, rewrites, SyncHistory?.Invoke())
+        {
+            IsPressed = _current is not null,
+        };
+        _hasKeptEntries = !core.IsDiskFull;
+        _inFlight.Enqueue(0);
+        writer.Tell(new CheckpointWriter.Begin());
     }
 
-    private void Answer(List<(IActorRef Client, long Id)> clients, bool done, string text)
+    private void Resume()
     {
-        foreach (var (client, id) in clients) client.Tell(new AdminReply(id, done, text), gateway);
-        clients.Clear();
+        if (_current is not { Checkpoint: var checkpoint } current) return;
+        _isBlocked = false;
+        current.IsPressed |= checkpoint.State.IsPressed;
+        var isForBackup = _waiting.Has(CheckpointPurpose.Backup);
+        var isUrgent = IsOverdue || core.IsDiskFull || _stopAction is not null || _asking.Count > 0
+            || _waiting.Has(CheckpointPurpose.Save) || _waiting.Has(CheckpointPurpose.Erase);
+        var syncPace = isUrgent ? DiskPace.Steady : DiskPace.Throttled;
+        var pace = current.IsPressed || isForBackup ? DiskPace.Deferred : syncPace;
+        // At most two parts per call, so that the replica is never blocked for long.
+        var wanted = pace == DiskPace.Throttled ? 1 : Math.Min(PartsAhead, _inFlight.Count + 2);
+        while (_inFlight.Count < wanted && HeldBytes < MaxBytesAhead
+            && checkpoint.State.Next(PartRecords, PartBytes) is { } part)
+        {
+            _inFlight.Enqueue(part.Bytes);
+            writer.Tell(new CheckpointWriter.Write(part, pace));
+        }
+
+        if (_inFlight.Count > 0) return;
+        if (checkpoint.State.IsOverrun && !core.IsPaused) Begin();
+        else if (!core.Checkpoints.MayFinish(checkpoint)) _isBlocked = true;
+        else
+            writer.Tell(new CheckpointWriter.Finish(
+                new CheckpointHead(folder.PersistenceId, core.Cluster, checkpoint.State.Totals, checkpoint.Base),
+                syncPace, isForBackup, current.HistorySynced));
     }
+
+    // The checkpoint cannot finish before the journal is writable again. Clients get an error instead of waiting.
+    private void ReportJournalFailure()
+    {
+        if (core.JournalTrouble is { } trouble && _isBlocked && !core.Checkpoints.MayFinish(_current!.Checkpoint))
+            RefuseAll($"the disk is not accepting writes: {trouble}");
+    }
+
+    // The clients belong to this task from now on.
+    private async Task RewriteAsync(Attempt attempt, CheckpointRequests clients, string text)
+    {
+        try
+        {
+            var rewritten = await RewriteJournal!(attempt.Checkpoint.Base).ConfigureAwait(false);
+            if (rewritten.Failure is { } failure) throw new IOException(failure.OneLine(), failure);
+            await (attempt.HistorySynced ?? Task.CompletedTask).ConfigureAwait(false);
+            await OwnThread.Run(() => folder.Checkpoints.GiveWay(0)).ConfigureAwait(false);
+            clients.Answer(true, text + CheckpointNode.Erased);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            clients.Answer(false, $"the journal was not erased: {e.OneLine()}");
+        }
+    }
+
+    private void RefuseAll(string why) => _asking.MoveTo(_waiting).Answer(false, why);
 }

@@ -59,7 +59,7 @@ internal sealed class ClientRequests
             case HistoryRequests.Step step: step.Run(); break;
             case MemberLags lags: _report.Lags = lags; break;
             case ClientConnection.Gone:
-                _storage.Reads.EndBackup(Now, Sender);
+                _context.Folder.Checkpoints.Release(Sender);
                 foreach (var caller in _callers.Gone(Sender))
                 {
                     _core.EndWatches(caller);
@@ -138,7 +138,7 @@ internal sealed class ClientRequests
             case WatchesResumed: _core.CatchUpWatches(); break;
             case LeaseRequest leases: _core.Ask(Now, Caller, leases); break;
             case TransactionQuery query: _transactions.Begin(query); break;
-            case BackupRequest backup: _storage.Reads.Serve(Now, backup, Sender); break;
+            case BackupRequest backup: _storage.Reads.Serve(backup, Sender); break;
             case PartitionNode partition: Reply(_partition.Set(partition)); break;
             case ReadBatch reads:
                 _core.Read(Now, Caller, reads.Consistency, reads.Reads);
@@ -162,8 +162,6 @@ internal sealed class ClientRequests
                 Reply(_report.Status(Now, request.Id, _storage.Checkpoints, _storage.DiskSpace));
                 break;
             case CheckpointNode request:
-                // A client that asks for a new checkpoint has abandoned its backup of the current one.
-                _storage.Reads.EndBackup(Now, Sender);
                 _storage.Checkpoints.Ask(request, Sender);
                 break;
             default:

@@ -5,6 +5,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
@@ -29,7 +30,7 @@ internal sealed class DiskReads(
     // Of clients that make backups.
     private const int MaxForBackups = 4;
 
-    // Each part costs the peer a transaction.
+    // While a part is sent, the other messages to that peer wait for it.
     private int PeerPartBytes => load.IsPresent && !core.RepairSource.Receivers.AreUrgent
         ? Math.Min(core.Options.FetchBytes, 256 * 1024)
         : core.Options.FetchBytes;
@@ -37,9 +38,6 @@ internal sealed class DiskReads(
     private readonly JournalReader _journal = new(folder);
     private int _forPeers;
     private int _forBackups;
-
-    // Who makes a backup of the checkpoint that there is, and when each asked last: some give up, or die.
-    private readonly Dictionary<IActorRef, TimeSpan> _backups = [];
 
     /// <summary>What was read, on its way to the replica's actor.</summary>
     public abstract record Result;
@@ -50,7 +48,7 @@ internal sealed class DiskReads(
 
     private sealed record Failed(Exception Cause, bool IsOfCheckpoint) : Result;
 
-    private sealed record BackupRead(IActorRef Client, BackupPart Part, bool IsLast, Exception? Failure) : Result;
+    private sealed record BackupRead(IActorRef Client, BackupPart Part, bool MayBeLast, Exception? Failure) : Result;
 
     /// <summary>R6: reads entries for a peer. Where too many are read already, it asks another one after a
     /// while.</summary>
@@ -67,25 +65,21 @@ internal sealed class DiskReads(
     {
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
-        var (store, request) = (folder.Store, serve.Request);
+        var request = serve.Request;
         var bytes = Math.Min(PeerPartBytes, core.RepairSource.BytesFor(request.MaxBytes));
-        OwnThread.Run(() => CheckpointReader.Parts(store, request.At, request.After, bytes, inRows: true)
-                .Take(1 + request.More).Select(part => part.Chunk).ToList())
-            .PipeTo(self, success: parts => new StateRead(serve, parts), failure: e => new Failed(e, true));
+        OwnThread.Run(() => folder.Checkpoints.Read(
+                request.At, serve.To, file => file.Chunks(request.After, bytes).Take(1 + request.More).ToList(),
+                isLast: parts => parts[^1].Next is null))
+            .PipeTo(self, success: parts => new StateRead(serve, parts ?? []), failure: e => new Failed(e, true));
     }
 
     /// <summary>R10: reads a part of the checkpoint for a backup. Where too many read already, or none may, the client
     /// asks again.</summary>
-    public void Serve(TimeSpan now, BackupRequest request, IActorRef client)
+    public void Serve(BackupRequest request, IActorRef client)
     {
         if (_forBackups >= MaxForBackups || core.TakesState) return;
-        var (id, store, nothing) = (request.Id, folder.Store, new BackupPart(request.Id, -1, default));
+        var (id, nothing) = (request.Id, new BackupPart(request.Id, -1, default));
         Uid? at = request.At < 0 ? null : new Uid(request.At);
-        if (at is null || at == core.Checkpoints.SavedUid)
-        {
-            core.RepairSource.BackupProgressed(now, true);
-            _backups[client] = now;
-        }
 
         // While a part is sent, the answers to other clients wait for it.
         var inRows = request.MaxBytes > 0;
@@ -98,21 +92,14 @@ internal sealed class DiskReads(
             // What a client sends says nothing of the disk.
             var after = request.After.IsEmpty
                 ? null : UnknownFormatException.UnlessKnown(() => StateCodec.DecodeCursor(request.After));
-            return File.Exists(store) && CheckpointReader.Part(store, at, after, bytes, inRows) is { } part
-                ? new BackupRead(
-                    client, new BackupPart(id, part.At.Value, StateCodec.Encode(part.Chunk), cluster, frame),
-                    part.Chunk.Next is null, null)
-                : new BackupRead(client, nothing, true, null);
+            return folder.Checkpoints.Read(at, client, file =>
+            {
+                var chunk = file.Chunks(after, bytes, inRows).First();
+                var part = new BackupPart(id, file.Head.Base.Applied.Value, StateCodec.Encode(chunk), cluster, frame);
+                // A snapshot for etcd's API reads only the first part this way.
+                return new BackupRead(client, part, chunk.Next is null || after is null, null);
+            }, read => read.MayBeLast) ?? new BackupRead(client, nothing, true, null);
         }).PipeTo(self, failure: e => new BackupRead(client, nothing, true, e));
-    }
-
-    /// <summary>A client reads no more of the checkpoint that there is.</summary>
-    public void EndBackup(TimeSpan now, IActorRef client)
-    {
-        _backups.Remove(client);
-        foreach (var (other, at) in _backups)
-            if (now - at > core.RepairSource.BackupTimeout) _backups.Remove(other);
-        if (_backups.Count == 0) core.RepairSource.BackupProgressed(now, false);
     }
 
     /// <summary>Something was read, or could not be.</summary>
@@ -139,11 +126,12 @@ internal sealed class DiskReads(
                 if (damage is not null)
                     log.Write(
                         LogEvents.BackupReadFailed, $"Cannot read the checkpoint for a backup: {damage.OneLine()}");
-                if (read.IsLast) EndBackup(now, read.Client);
                 read.Client.Tell(read.Part, gateway);
                 break;
         }
 
-        return damage is not null && JournalFile.IsOfTheDisk(damage) ? damage : null;
+        return damage is not null && (JournalFile.IsOfTheDisk(damage) || DurableFiles.IsUnreadable(damage))
+            ? damage
+            : null;
     }
 }

@@ -46,7 +46,7 @@ internal sealed class DiskSpaceMonitor(
         var interval = isIdle ? runtime.DiskChecks.Idle : core.IsDiskFull ? WhileFull : runtime.DiskChecks.Busy;
         if (_isChecking || now < _begunAt + interval && core.State.AppliedBytes < _dueAtBytes) return;
         (_isChecking, _begunAt) = (true, now);
-        // No quota counts the sessions, and no client can delete them. They are in the checkpoint and in its log.
+        // No quota counts the sessions, and no client can delete them. They are in two checkpoints.
         var share = runtime.DiskShare?.Invoke(Math.Max(core.Space.MemoryQuota, core.State.Bytes))
             + 2 * core.State.Sessions.Bytes;
         _dueAtBytes = core.State.AppliedBytes + share / ChecksPerShare ?? long.MaxValue;
@@ -55,7 +55,7 @@ internal sealed class DiskSpaceMonitor(
                 ? new Seen(null, file)
                 : new Seen(
                     quota.Look(bytes, share), MaxBytes: quota.MaxBytes, Size: quota.Size,
-                    LacksCheckpoint: hasCheckpoint && DataFolder.IsDeleted(folder.Store))) ?? new Seen(null))
+                    LacksCheckpoint: hasCheckpoint && folder.Checkpoints.IsDeleted)) ?? new Seen(null))
             .PipeTo(self, failure: e => new Seen(null, Failure: e));
     }
 
@@ -77,13 +77,15 @@ internal sealed class DiskSpaceMonitor(
         _failure = failure;
         if (failure is not null) return;
         if (seen.LacksCheckpoint)
-            checkpoints.IsDamaged(new FileNotFoundException($"{folder.Store} was deleted while the node was running"));
+            checkpoints.CheckpointIsDamaged(
+                new FileNotFoundException($"{folder.Store} was deleted while the node was running"));
         if (seen.Full is { } full && _full is null)
             log.Write(LogEvents.DiskFull, $"The disk is full; writes that add data are rejected: {full}");
         if (seen.Full is null && _full is not null)
             log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
         (_full, Size, core.IsLimitedByShare) = (seen.Full, seen.Size, quota.IsLimitedByShare);
-        if (quota.Spare is { } spare)
+        checkpoints.SpareBytes = Size.Limit - Size.Used;
+        if ((folder.Checkpoints.ReplacedBytes > 0 ? checkpoints.SpareBytes : quota.Spare) is { } spare)
             _dueAtBytes = Math.Min(_dueAtBytes, core.State.AppliedBytes + Math.Max(spare, MinSpare) / ChecksPerSpare);
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }

@@ -25,7 +25,7 @@ internal sealed record ReplicaContext(
 
     /// <summary>It starts before the replay, because it deletes unfinished files whose space that may need.</summary>
     public IActorRef CheckpointWriter { get; } = Actor.ActorOf(
-        Props.Create(() => new CheckpointWriter(Folder.Store, Folder.PersistenceId, SetupOf(Actor)))
+        Props.Create(() => new CheckpointWriter(Folder.Store, Folder.Checkpoints, SetupOf(Actor)))
             .WithDispatcher(AkkaConfig.StoreDispatcher),
         "store");
 

@@ -38,23 +38,24 @@ internal sealed class ReplicaStorage
             _core, folder, settings.Checkpoint with { Bytes = _checkpointBytes }, _writer, router.Gateway, log,
             replay.Checkpoint?.Base.Applied ?? Uid.Zero, replay.Checkpoint?.Keys ?? 0)
         {
-            RewriteJournal = from => journal.Tell(new ReplicaJournal.Rewrite(folder.PersistenceId, from)),
+            RewriteJournal = from =>
+                journal.Ask<ReplicaJournal.Rewritten>(new ReplicaJournal.Rewrite(folder.PersistenceId, from), stopped),
             SyncHistory = History.Sync,
         };
         var quota = new DiskQuota(folder.Path, settings.Quota.Disk, settings.Quota.Sharers)
         {
             Shared = context.Host.Space.Volume,
             History = History.Disk,
+            Checkpoints = folder.Checkpoints,
         };
         DiskSpace = new DiskSpaceMonitor(_core, Checkpoints, folder, quota, context.Host.Runtime, actor.Self, log);
         Reads = new DiskReads(_core, folder, actor.Self, router.Gateway, load, log);
         _incoming = new StateReceiver(_core, _writer, load);
         HistoryCopy = new HistoryCopy(_core, History, actor.Self, Send, log);
         _historySource = new HistorySource(_core, History, HistoryCopy, actor.Self, Send);
-        if (settings.Archive is not null) _archive = new ArchiveFeed(_core, folder, Checkpoints, DiskSpace);
+        if (settings.Archive is not null) _archive = new ArchiveFeed(_core, folder);
         _ = new DiskScanner(folder, settings.ScanInterval, _writer, journal, NodeMetrics.Of(actor.System), log)
             .RunAsync(stopped);
-        _writer.Tell(CheckpointWriter.MoveLog.Instance);
         // R10: an earlier run may have copied a part of a peer's checkpoint.
         if (replay.Checkpoint?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
         else _writer.Tell(CheckpointWriter.Drop.Instance);
@@ -78,7 +79,6 @@ internal sealed class ReplicaStorage
 
     public void Tick(TimeSpan now, bool isIdle)
     {
-        _archive?.Tick(now);
         Checkpoints.Tick(now);
         DiskSpace.Tick(now, isIdle);
         History.Tick(DiskSpace.MaxHistoryBytes);
@@ -100,20 +100,21 @@ internal sealed class ReplicaStorage
     {
         switch (message)
         {
-            case CheckpointWriter.More: Checkpoints.Next(Now); break;
+            case CheckpointWriter.More: Checkpoints.Next(); break;
+            case CheckpointWriter.Offered: Checkpoints.Offered(); break;
             case CheckpointWriter.Done done: Checkpoints.Done(Now, done); break;
             case CheckpointWriter.Failed failed: Checkpoints.Failed(Now, failed.Cause); break;
             case JournalTrouble trouble: _core.DiskTrouble(Now, trouble.What); break;
             case DiskSpaceMonitor.Seen seen: DiskSpace.End(Now, seen); break;
             case ArchiveFeed.Request request: _archive?.Handle(Now, request, _context.Actor.Sender); break;
             case DiskReads.Result result:
-                if (Reads.Take(Now, result) is { } cause) Checkpoints.IsDamaged(cause);
+                if (Reads.Take(Now, result) is { } cause) Checkpoints.CheckpointIsDamaged(cause);
                 break;
             case DiskScan.Damage damage:
                 // A replica that has withdrawn writes no checkpoint, and has reported its loss.
                 if (_core.HasLostData) break;
                 if (damage.IsOfJournal) Checkpoints.JournalIsDamaged(damage.Cause);
-                else Checkpoints.IsDamaged(damage.Cause);
+                else Checkpoints.CheckpointIsDamaged(damage.Cause);
                 break;
             case CheckpointWriter.Taken taken:
                 if (taken.Failure is { } failure)

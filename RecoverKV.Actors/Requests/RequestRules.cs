@@ -55,7 +55,9 @@ internal static class RequestRules
             refusal: (r, why, _) =>
                 why.IsDenial ? new BackupPart(r.Id, -1, default, Error: why.Error, Text: why.Text) : null),
         For<CheckpointNode>(
-            needs: _ => Requirement.Backup, servedWhileClosed: _ => false, action: _ => "write a checkpoint",
+            needs: r => r.Purpose == CheckpointPurpose.Erase ? Requirement.Root : Requirement.Backup,
+            servedWhileClosed: _ => false,
+            action: r => r.Purpose == CheckpointPurpose.Erase ? "erase compacted data" : "write a checkpoint",
             refusal: (r, why, _) => new AdminReply(r.Id, false, why.Text, why.Error)),
         For<StopNode>(
             needs: _ => Requirement.Root, servedWhileClosed: _ => true, action: _ => "stop this node",

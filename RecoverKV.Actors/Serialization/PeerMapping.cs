@@ -49,7 +49,6 @@ internal static class PeerMapping
             MarkSlice = (long)m.Mark.Slice,
             Version = m.Version,
             LeadCost = m.LeadCost.Ticks,
-            WriteRate = m.WriteRate,
             SlowUplink = m.SlowUplink,
             IsReceiving = m.IsReceiving,
             HasSlowSyncs = m.HasSlowSyncs,
@@ -171,7 +170,6 @@ internal static class PeerMapping
             new DataMark(new Uid(m.MarkAt), (ulong)m.MarkDigest, m.MarkRound, (ulong)m.MarkSlice), m.Version)
         {
             LeadCost = new TimeSpan(m.LeadCost),
-            WriteRate = m.WriteRate,
             SlowUplink = m.SlowUplink,
             IsReceiving = m.IsReceiving,
             HasSlowSyncs = m.HasSlowSyncs,

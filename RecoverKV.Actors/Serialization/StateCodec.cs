@@ -62,21 +62,31 @@ internal static class StateCodec
             : new StateCursor((StateKind)m.Kind, m.Key.Memory, m.Number, m.Answers);
     }
 
-    public static Peer.StateChunk ToProto(StateChunk chunk) => new()
+    public static Peer.StateChunk ToProto(StateChunk chunk)
     {
-        Keys = { chunk.Part.Keys.ConvertAll(ToProto) },
-        Rows = { chunk.Part.Rows.Select(row => Protobuf.Wrap(row.Records)) },
-        Sessions = { chunk.Part.Sessions.Select(ToProto) },
-        Next = chunk.Next is { } next ? ToProto(next) : null,
-        Totals = ToProto(chunk.Totals),
-        Leases = { chunk.Part.Leases.Select(ToProto) },
-        History = { chunk.Part.History.Select(ToProto) },
-        Access = { chunk.Part.Access.Select(ToProto) },
-    };
+        var m = RecordsOf(chunk.Part);
+        (m.Next, m.Totals) = (chunk.Next is { } next ? ToProto(next) : null, ToProto(chunk.Totals));
+        return m;
+    }
 
     public static StateChunk FromProto(Peer.StateChunk m)
     {
         var totals = FromProto(m.Totals ?? throw new FormatException("A state chunk is missing its totals."));
+        return new StateChunk(PartOf(m), m.Next is { } next ? FromProto(next) : null, totals);
+    }
+
+    public static Peer.StateChunk RecordsOf(StatePart part) => new()
+    {
+        Keys = { part.Keys.ConvertAll(ToProto) },
+        Rows = { part.Rows.Select(row => Protobuf.Wrap(row.Records)) },
+        Sessions = { part.Sessions.Select(ToProto) },
+        Leases = { part.Leases.Select(ToProto) },
+        History = { part.History.Select(ToProto) },
+        Access = { part.Access.Select(ToProto) },
+    };
+
+    public static StatePart PartOf(Peer.StateChunk m)
+    {
         var part = new StatePart
         {
             Keys = { Capacity = m.Keys.Count },
@@ -87,7 +97,7 @@ internal static class StateCodec
         part.Keys.AddRange(m.Keys.Select(FromProto));
         part.Sessions.AddRange(m.Sessions.Select(FromProto));
         part.Access.AddRange(m.Access.Select(record => new AccessRecord(record.Id, record.Record.Memory)));
-        return new StateChunk(part, m.Next is { } next ? FromProto(next) : null, totals);
+        return part;
     }
 
     private static Peer.KeyRecord ToProto(KeyRecord record) => new()
@@ -116,7 +126,7 @@ internal static class StateCodec
         ? new LeaseRecord(Id: m.Id, Granted: m.Granted, TimeToLive: m.TimeToLive, CountedFrom: m.CountedFrom)
         : throw new FormatException("A lease has a negative clock reading.");
 
-    private static Peer.HistoryRow ToProto(HistoryRow row) => new()
+    public static Peer.HistoryRow ToProto(HistoryRow row) => new()
     {
         First = row.First,
         Last = row.Last,
@@ -124,7 +134,7 @@ internal static class StateCodec
         Stamps = Protobuf.Wrap(StampCodec.Encode(row.Stamps)),
     };
 
-    private static HistoryRow FromProto(Peer.HistoryRow m) =>
+    public static HistoryRow FromProto(Peer.HistoryRow m) =>
         new(m.First, m.Last, m.Changes.Memory) { Stamps = StampCodec.Decode(m.Stamps.Memory) };
 
     private static Peer.AccessRecord ToProto(AccessRecord record) =>
@@ -142,7 +152,7 @@ internal static class StateCodec
     private static SessionRecord FromProto(Peer.SessionRecord m) =>
         new(m.Id, m.LowWater, m.Used, SessionCodec.Decode(m.Answers.Memory), m.Owner);
 
-    private static Peer.StateTotals ToProto(StateTotals totals) => new()
+    public static Peer.StateTotals ToProto(StateTotals totals) => new()
     {
         Revision = totals.Revision,
         Keys = totals.Keys,
@@ -157,7 +167,7 @@ internal static class StateCodec
         Access = totals.Access,
     };
 
-    private static StateTotals FromProto(Peer.StateTotals m) => m.FirstChange == 0
+    public static StateTotals FromProto(Peer.StateTotals m) => m.FirstChange == 0
         ? StateTotals.WithoutHistory(m.Revision, m.Keys, (ulong)m.Digest, m.Sessions, m.SessionBytes)
         : new StateTotals(
             m.Revision, m.Keys, (ulong)m.Digest, m.Sessions, m.SessionBytes, Compacted: m.Compacted, Leases: m.Leases,

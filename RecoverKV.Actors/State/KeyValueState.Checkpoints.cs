@@ -6,12 +6,6 @@ namespace RecoverKV.Actors.State;
 // R10: capturing the state for a checkpoint, and restoring it.
 internal sealed partial class KeyValueState
 {
-    // The last change of the key history that earlier captures contain.
-    private long _captured;
-
-    // The users and roles that earlier captures have.
-    private AccessState _capturedAccess = AccessState.Empty;
-
     private StateCapture? _capture;
 
     /// <summary>R10: the compacted key history that stays in memory until the latest capture has emitted it.</summary>
@@ -22,45 +16,29 @@ internal sealed partial class KeyValueState
         Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksHistory ? -Compacted : Compacted, _leases.Count,
         _keys.History.First, _keys.History.Last, _leases.Clock.Reading, _access.Records.Count);
 
-    /// <summary>R10: begins a capture of the changes since the last one. Only one may be in progress.</summary>
+    /// <summary>R10: begins a capture, which ends any other.</summary>
     internal StateCapture Capture()
     {
-        var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
-        if (isAll) AbandonCapture();
-        var leases = _leases.Capture();
-        var history = _keys.History.RowsAfter(_captured);
-        _captured = _keys.History.Last;
-        var capture = new StateCapture(
-            Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess());
-        _keys.Changed.Begin();
-        Sessions.Changed.Begin(Sessions.All);
-        return _capture = capture;
+        _keys.Captured.Begin();
+        Sessions.Captured.Begin(Sessions.All);
+        return _capture = new StateCapture(
+            Applied, Totals, History.RowsAfter(History.First - 1), _leases.Capture(), _keys.Captured,
+            Sessions.Captured, _access);
     }
 
-    private StatePart? CaptureAccess()
-    {
-        var (before, now) = (_capturedAccess.Records, _access.Records);
-        _capturedAccess = _access;
-        return before == now ? null : new StatePart
-        {
-            EndedAccess = [.. before.Keys.Where(id => !now.ContainsKey(id))],
-            Access = [.. now.Values.Where(record => before.GetValueOrDefault(record.Id) != record)],
-        };
-    }
-
-    /// <summary>R10: discards the latest capture, finished or not. The next capture is a full one.</summary>
+    /// <summary>R10: discards the rest of the latest capture.</summary>
     internal void AbandonCapture()
     {
-        _keys.Changed.Abandon();
+        _keys.Captured.End();
         _leases.Abandon();
-        Sessions.Changed.Abandon();
-        (_captured, _capturedAccess, _capture) = (0, AccessState.Empty, null);
+        Sessions.Captured.End();
+        _capture = null;
     }
 
     /// <summary>R10: restores the users and roles from a checkpoint.</summary>
     /// <exception cref="FormatException">A record is malformed.</exception>
     internal void Restore(IEnumerable<AccessRecord> records) =>
-        _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
+        _access = records.Aggregate(_access, (state, record) => state.With(record));
 
     /// <summary>R16: gives an offline state the users and roles of a later point of its log.</summary>
     internal void TakeLater(AccessState users) => _access = users.After(Applied);
@@ -90,22 +68,20 @@ internal sealed partial class KeyValueState
     {
         _keys.Restored();
         foreach (var row in rows) Restore(row);
-        if (_captured == 0) _keys.History.Begin(totals.LastChange + 1);
-        _captured = _keys.History.Last;
+        if (_keys.History.Last == 0) _keys.History.Begin(totals.LastChange + 1);
     }
 
     /// <summary>R10: restores one row of the key history ahead of the rest, after all keys and leases.</summary>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
     internal void Restore(HistoryRow row)
     {
-        if (_captured == 0)
+        if (_keys.History.Last == 0)
         {
             _keys.Restored();
             _keys.History.Begin(row.First);
         }
 
         _keys.Restore(row);
-        _captured = _keys.History.Last;
     }
 
     /// <summary>R10: completes the restore and verifies it.</summary>

@@ -31,15 +31,13 @@ internal sealed partial class KeyValueState
 
     /// <param name="sessions">The session limits.</param>
     /// <param name="requests">The request limits; null for none.</param>
-    /// <param name="maxRemoved">R10: above this many deletions or evictions since a capture, the next capture is a full
-    /// one.</param>
-    internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null, int maxRemoved = 1 << 20)
+    internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null)
     {
-        Sessions = new SessionTable(sessions, maxRemoved);
+        Sessions = new SessionTable(sessions);
         Limits = requests ?? RequestLimits.None;
         _storedLength = key => Find(key)?.Value.Length ?? 0;
-        _leases = new LeaseTable(maxRemoved);
-        _keys = new KeySpace(_leases, maxRemoved);
+        _leases = new LeaseTable();
+        _keys = new KeySpace(_leases);
         _leasedKeys = new LeasedKeys(_leases, _keys);
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
@@ -103,7 +101,8 @@ internal sealed partial class KeyValueState
     public ulong Digest => _paused?.Digest ?? _keys.Digest + _leases.Digest + _access.Digest;
 
     /// <summary>An approximate upper bound of the size of a checkpoint of this state.</summary>
-    public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + Sessions.Bytes + _access.Bytes;
+    public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + _leases.FileBytes + Sessions.Bytes
+        + _access.Bytes;
 
     /// <summary>By how much <see cref="Bytes"/> grows at most when the request is applied; 0 if it adds
     /// nothing.</summary>

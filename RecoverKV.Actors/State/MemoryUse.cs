@@ -41,7 +41,7 @@ internal readonly record struct MemoryUse(long Data, long History = 0, long Log 
         var others = state.Leases.HeldBytes + state.Access.HeldBytes;
         return new MemoryUse(state.Bytes, history.HeldBytes)
         {
-            HeldData = keys.HeldBytes + others + state.Keys.Changed.HeldBytes,
+            HeldData = keys.HeldBytes + others + state.Keys.Captured.HeldBytes,
             NeededData = keys.NeededBytes + others,
             Results = state.Sessions.HeldBytes,
             // A large delete is kept with its tombstones. Those of compacted changes are only gone after the sweep.

@@ -155,7 +155,7 @@ internal sealed class Administration(
     }
 
     // Asked for once a connection: who asks again waits for the next one, which under load takes as long.
-    internal async Task<string> CheckpointAsync(string node, CancellationToken cancellation)
+    internal async Task<string> CheckpointAsync(string node, CheckpointPurpose purpose, CancellationToken cancellation)
     {
         var route = map.Named(node);
         var (end, heardBy) = (clock() + (long)(CheckpointTimeout * deadline).TotalMilliseconds, End());
@@ -172,7 +172,7 @@ internal sealed class Administration(
                     if (answer is null or { IsCompletedSuccessfully: true, Result: null }
                         || !answer.IsCompleted && status.Epoch == 0)
                         answer = requests.AskAsync<AdminReply>(
-                            route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token);
+                            route, id => new CheckpointNode(id, purpose), Timeout.InfiniteTimeSpan, waiting.Token);
                     await requests.Loop.WaitAsync(answer, CheckpointPoll, waiting.Token).ConfigureAwait(false);
                     heardBy = End();
                 }

@@ -605,6 +605,7 @@ internal static class HelpTopics
             The command also erases the older history files, on a node that is away as soon as it returns.
             `etcdctl compact` does so too, even if it reports that the revision is already compacted.
 
+            A value is compacted only if a revision below REVISION has overwritten or deleted it.
             No later backup has what was compacted, but its bytes stay on the nodes' disks for a while. With --erase,
             every member and observer of the key space rewrites its checkpoint and its journal. The command names each
             node that did not, and exits with code 3; repeat it with the same revision. It does not touch backups, the

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -71,8 +70,8 @@ internal sealed class RecordedSpaces
     private static List<ReadOnlyMemory<byte>> ValuesIn(string path, BackupInfo backup)
     {
         var prefix = PrefixOf(backup.Cluster).Bytes;
-        using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        var rows = CheckpointRows.Keys(connection, prefix).TakeWhile(row => row.Key.Span.StartsWith(prefix.Span));
+        using var file = CheckpointFile.Open(path);
+        var rows = file.Keys(prefix).TakeWhile(row => row.Key.Span.StartsWith(prefix.Span));
         return [.. rows.Select(row => row.Value)];
     }
 

@@ -1,5 +1,8 @@
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Common;
 
@@ -15,11 +18,11 @@ internal static class BackupWriter
     public static async Task<BackupInfo> WriteAsync(
         IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> parts, string path, Action<StateChunk>? received = null)
     {
-        using var file = await OwnThread.Run(() => CheckpointFile.Open(path));
+        using var file = await OwnThread.Run(() => CheckpointBuilder.Create(path));
         await foreach (var (part, chunk) in parts)
         {
             received?.Invoke(chunk);
-            if (await OwnThread.Run(() => StateParts.Save(file, part, chunk)) is { } info) return info;
+            if (await OwnThread.Run(() => Save(file, part, chunk)) is { } info) return info;
         }
 
         throw new BadBackupException("the node did not send the last part of the backup");
@@ -53,7 +56,7 @@ internal static class BackupWriter
             var (whole, id) = (Path.ChangeExtension(partial, null), Path.GetExtension(partial[..^Partial.Length]));
             if (id.Length < 2 || !id.Skip(1).All(char.IsAsciiHexDigit)) continue;
             var isAbandoned = whole[..^id.Length] == name || id.Length == GuidLength + 1 && IsOld(file);
-            if (!isAbandoned || CheckpointFile.IsInUse(partial)) continue;
+            if (!isAbandoned || IsInUse(partial)) continue;
             try
             {
                 CheckpointFile.Delete(partial);
@@ -62,6 +65,29 @@ internal static class BackupWriter
             {
                 // Somebody else's, in a folder of many.
             }
+        }
+    }
+
+    // The last part completes the file; before it, the result is null.
+    private static BackupInfo? Save(CheckpointBuilder file, BackupInfo info, StateChunk chunk)
+    {
+        file.Add(chunk.Part);
+        // A replica sends large parts only while it has no other clients, or for a single large value.
+        var hurries = chunk.Part is { Bytes: > 2 * BackupRequest.SmallPart, KeyCount: > 1 };
+        file.WriteBack(hurries ? DiskPace.Hurried : DiskPace.Steady);
+        return chunk.Next is null ? Backup.Finish(file, info) : null;
+    }
+
+    private static bool IsInUse(string path)
+    {
+        try
+        {
+            File.OpenHandle(path, share: FileShare.None).Dispose();
+            return false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return e is IOException failure && DurableFiles.IsHeld(failure);
         }
     }
 

@@ -37,9 +37,8 @@ internal static class StateParts
         {
             // The view is read after the checkpoint was made, so its limits admit every key and value in it.
             info ??= new BackupInfo(
-                part.Cluster, new Uid(part.At), chunk.Totals with { Sessions = 0, SessionBytes = 0 }, part.FrameSize,
-                RestoredNodes.Record(await client.ReadViewAsync(consistency, cancellation)));
-            // No client resumes its session in a restored cluster, and the cached responses may have compacted values.
+                part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize,
+                RestoredNodes.Record(await client.ReadViewAsync(consistency, cancellation))).WithoutSessions;
             chunk.Part.Sessions.Clear();
             yield return (info, chunk with { Totals = info.Totals });
         }
@@ -52,14 +51,13 @@ internal static class StateParts
     /// lead.</param>
     /// <param name="consistency">Whether the checkpoint must have every committed write.</param>
     /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="NotDoneException">No node can give it, or it does not answer, or has made another checkpoint
-    /// meanwhile.
-    /// </exception>
+    /// <exception cref="NotDoneException">No node can give it, or it does not answer, or no longer has
+    /// the checkpoint.</exception>
     public static async IAsyncEnumerable<(BackupPart Part, StateChunk Chunk)> PartsAsync(
         RecoverKvClient client, string? node, ReadConsistency consistency,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (from, first) = await BeginAsync(client, node, consistency == ReadConsistency.Stale, cancellation);
+        var (from, first) = await BeginAsync(client, node, consistency, cancellation);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (coming, maxBytes) = (Task.FromResult(first), BackupRequest.SmallPart);
         try
@@ -83,25 +81,21 @@ internal static class StateParts
             var began = Stopwatch.GetTimestamp();
             var part = await AskAsync(client, from, first.At, StateCodec.Encode(after), maxBytes, ended.Token);
             maxBytes = Stopwatch.GetElapsedTime(began) < Quick ? LargePart : BackupRequest.SmallPart;
-            return part.At >= 0
-                ? part
-                : throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
+            return part.At >= 0 ? part : throw new NotDoneException(Gone(from));
         }
     }
 
-    /// <summary>Writes a part into a backup. The last part completes the file; before it, the result is null.</summary>
-    /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
-    public static BackupInfo? Save(CheckpointFile file, BackupInfo info, StateChunk chunk)
-    {
-        // A replica sends large parts only while it has no other clients, or for a single large value.
-        file.Take(info.At, chunk.Part, hurries: chunk.Part is { Bytes: > 2 * BackupRequest.SmallPart, KeyCount: > 1 });
-        return chunk.Next is null ? Backup.Finish(file, info) : null;
-    }
+    /// <summary>Why a reader has lost its checkpoint.</summary>
+    public static string Gone(string node) =>
+        $"Node {node} no longer has the checkpoint that was being read; try again. If its disk is short of space, use "
+        + "a faster link or a larger quota.disk.";
 
-    // Whatever was answered by now the sequencer has committed; the checkpoint must have it, too.
-    private static async Task<(string Node, BackupPart First)> BeginAsync(
-        RecoverKvClient client, string? node, bool isStale, CancellationToken cancellation)
+    /// <summary>Has a node write a checkpoint with all that the sequencer has committed, and reads its first part.
+    /// </summary>
+    public static async Task<(string Node, BackupPart First)> BeginAsync(
+        RecoverKvClient client, string? node, ReadConsistency consistency, CancellationToken cancellation)
     {
+        var isStale = consistency == ReadConsistency.Stale;
         var nodes = isStale ? [] : (await client.LedStatusAsync(cancellation)).Nodes;
         var needed = isStale ? 0 : (await ConfirmedSequencerAsync(client, nodes, cancellation))?.AppliedUid
             ?? throw new NotDoneException(
@@ -116,10 +110,9 @@ internal static class StateParts
             {
                 for (var tries = 0; tries < MaxTries; tries++)
                 {
-                    await client.CheckpointAsync(giver, cancellation);
+                    await client.CheckpointAsync(giver, CheckpointPurpose.Backup, cancellation);
                     var part = await AskAsync(client, giver, -1, default, BackupRequest.SmallPart, cancellation);
                     if (part.At >= needed) return (giver, part);
-                    // It gives this one to nobody.
                     await Task.Delay(CatchUp, cancellation);
                 }
 
@@ -160,16 +153,8 @@ internal static class StateParts
     {
         await foreach (var (_, chunk) in PartsAsync(client, null, ReadConsistency.Linearizable, cancellation))
         {
-            foreach (var record in WithoutRows(chunk).Part.Keys) yield return ItemOf(record);
+            foreach (var record in chunk.Part.AllKeys) yield return ItemOf(record);
         }
-    }
-
-    /// <summary>Replaces the stored rows in a chunk by their keys.</summary>
-    public static StateChunk WithoutRows(StateChunk chunk)
-    {
-        foreach (var row in chunk.Part.Rows) chunk.Part.Keys.AddRange(new KeyBlock(row.Records.Span).ToRecords());
-        chunk.Part.Rows.Clear();
-        return chunk;
     }
 
     /// <summary>A key as a scan returns it.</summary>

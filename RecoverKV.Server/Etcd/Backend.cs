@@ -55,9 +55,6 @@ internal sealed class Backend(NodeStore own)
     /// <summary>Counts the calls and connections.</summary>
     public NodeMetrics Metrics => own.Metrics;
 
-    /// <summary>Whether kept data might give way to a file of this size. It blocks on the disk.</summary>
-    public bool WouldEvict(long bytes) => own.Current?.Volume?.WouldEvict(bytes) == true;
-
     /// <inheritdoc cref="ReplicaProgress.CutOff"/>
     public CancellationToken CutOff => own.Progress?.CutOff ?? default;
 

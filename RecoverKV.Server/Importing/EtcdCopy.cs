@@ -2,6 +2,8 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Server.Etcd.Api;
 
@@ -26,7 +28,7 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
     public async Task<BackupInfo> WriteAsync(string path, CancellationToken cancellation)
     {
         var (at, digest) = (new Uid(revision), 0UL);
-        using var file = CheckpointFile.Open(path);
+        using var file = CheckpointBuilder.Create(path);
         await Leases.AddAsync(source, await source.LeaseIdsAsync(cancellation), cancellation);
         await foreach (var page in source.PagesAsync(revision, cancellation))
         {
@@ -34,11 +36,13 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
             var part = new StatePart();
             part.Keys.AddRange(page.Select(Record));
             foreach (var record in part.Keys) digest += KeySpace.DigestOf(record);
-            file.Take(at, part);
+            file.Add(part);
+            file.WriteBack(DiskPace.Steady);
             Keys += page.Count;
         }
 
-        file.Take(at, new StatePart { Leases = [.. Leases.All.Values], Access = [.. access.Records.Values] });
+        file.Add(new StatePart { Leases = [.. Leases.All.Values.OrderBy(lease => lease.Id)] });
+        file.Add(new StatePart { Access = [.. access.Records.Values] });
         foreach (var lease in Leases.All.Values) digest += LeaseTable.DigestOf(lease);
         var totals = new StateTotals(
             revision, Keys, digest + access.Digest, 0, 0, Compacted: revision, Leases: Leases.All.Count,

@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
@@ -19,8 +18,8 @@ internal sealed class ImportVerifier(EtcdSource source, long revision, ImportedL
     /// <exception cref="ImportException">It differs.</exception>
     public static void CheckNode(string checkpoint, StateTotals expected)
     {
-        using var file = CheckpointReader.OpenForReading(checkpoint);
-        if (expected.Differs(CheckpointReader.Sum(file)) is { } wrong) throw Differs($"{checkpoint}: {wrong}");
+        using var file = CheckpointFile.Open(checkpoint);
+        if (expected.Differs(file.Sum()) is { } wrong) throw Differs($"{checkpoint}: {wrong}");
     }
 
     /// <summary>Compares every key and lease of a backup with etcd's.</summary>
@@ -30,11 +29,11 @@ internal sealed class ImportVerifier(EtcdSource source, long revision, ImportedL
     /// <exception cref="ImportException">They differ, or etcd cannot be read.</exception>
     public async Task CompareAsync(string backup, long count, CancellationToken cancellation)
     {
-        using var file = CheckpointReader.OpenForReading(backup, SqliteOpenMode.ReadOnly);
+        using var file = CheckpointFile.Open(backup);
         await CompareKeysAsync(file, cancellation);
         if (Keys != count) throw Differs($"etcd counted {count} keys, but sent {Keys}");
 
-        var written = CheckpointRows.Leases(file).ToDictionary(lease => lease.Id);
+        var written = file.Leases().ToDictionary(lease => lease.Id);
         await foreach (var (id, seconds) in source.GrantedAsync(leases.All.Keys, cancellation))
         {
             // A lease that has expired since the copy has no TTL to compare.
@@ -46,9 +45,9 @@ internal sealed class ImportVerifier(EtcdSource source, long revision, ImportedL
 
     private static ImportException Differs(string what) => new($"the verification found a difference: {what}");
 
-    private async Task CompareKeysAsync(SqliteConnection file, CancellationToken cancellation)
+    private async Task CompareKeysAsync(CheckpointFile file, CancellationToken cancellation)
     {
-        using var written = CheckpointRows.Keys(file, null).GetEnumerator();
+        using var written = file.Keys().GetEnumerator();
         await foreach (var page in source.PagesAsync(revision, cancellation))
         {
             foreach (var item in page)

@@ -3,6 +3,8 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd.Snapshots;
@@ -83,7 +85,7 @@ internal sealed class SnapshotCopy
         yield return new StatePart
         {
             History = history.RowsAfter(0),
-            Leases = [.. _leases.All.Values],
+            Leases = [.. _leases.All.Values.OrderBy(lease => lease.Id)],
             Access = [.. _users.State.Records.Values],
         };
     }
@@ -91,17 +93,17 @@ internal sealed class SnapshotCopy
     private void Write(string path)
     {
         var (at, digest) = (new Uid(_index.Revision), 0UL);
-        using var file = CheckpointFile.Open(path);
+        using var file = CheckpointBuilder.Create(path);
         foreach (var part in Parts())
         {
             digest += part.ComputeDigest();
-            file.Take(at, part, hurries: true);
+            file.Add(part);
+            file.WriteBack(DiskPace.Hurried);
         }
 
         var totals = new StateTotals(
             _index.Revision, _index.Current.Count, digest, 0, 0, _index.Compacted, _leases.All.Count,
             LastChange: _index.History.Count, Access: _users.State.Records.Count);
-        _report("verifying the copy", 0);
         // A cluster of etcd has members. An export has none, and restoring it is no move.
         var cluster = _database.HasEmpty(EtcdLayout.Members) ? BackupInfo.Exported : Guid.Empty;
         Backup.Finish(file, new BackupInfo(cluster, at, totals, FrameSize));

@@ -12,8 +12,7 @@ import (
 // The size of a typical object of Kubernetes.
 const bulkValueBytes = 15000
 
-// bulkData puts new keys with large values, saves and restores them, restarts a node, and adds one. etcd's backup is
-// its snapshot.
+// bulkData puts new keys with large values, and recovers them.
 func bulkData(c *cluster) ([]figure, error) {
 	const callers = 16
 	count, title := *megabytes*1e6/bulkValueBytes, fmt.Sprint(" of ", number(float64(*megabytes)), " MB")
@@ -41,7 +40,21 @@ func bulkData(c *cluster) ([]figure, error) {
 		}
 	}
 	figures := []figure{loaded, lower("Resident MB of the largest node afterwards", float64(largest)/1e6)}
+	recovered, err := recoverData(c, title, count)
+	return append(figures, recovered...), err
+}
 
+// manyKeys does the same with small keys.
+func manyKeys(c *cluster) ([]figure, error) {
+	if err := fill(c.clients[c.leader], 0, *keyCount, 100); err != nil {
+		return nil, err
+	}
+	return recoverData(c, fmt.Sprint(" of ", number(float64(*keyCount)), " keys"), *keyCount)
+}
+
+// recoverData saves and restores the data, restarts a node, and adds one. etcd's backup is its snapshot.
+func recoverData(c *cluster, title string, count int) ([]figure, error) {
+	var figures []figure
 	etcdctl, file, restored := "etcdctl", c.file("saved"), c.file("restored")
 	backup := []string{c.program, "backup", file, "--contact", c.contacts()}
 	restore := []string{c.program, "restore", file, restored, "--nodes", "n0"}
@@ -61,6 +74,10 @@ func bulkData(c *cluster) ([]figure, error) {
 		if step.name == "Backup" {
 			_ = os.Remove(file)
 		}
+		// Without a write, a node would reuse its last checkpoint. awaitGet expects this key.
+		if err := put(running, c.clients[0], count); err != nil {
+			return nil, err
+		}
 		c.settle()
 		if _, err := output(command("sync")); err != nil {
 			return nil, err
@@ -73,10 +90,6 @@ func bulkData(c *cluster) ([]figure, error) {
 	}
 	_, _ = os.Remove(file), os.RemoveAll(restored)
 
-	// awaitGet expects a usual value.
-	if err := put(running, c.clients[0], count); err != nil {
-		return nil, err
-	}
 	restart, err := restartFollower(c, count)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ With the NAME lease, its nodes have read-mode = lease.
 var (
 	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
 		";\nthe part before a hyphen selects a group, and api all but the native rows;\n"+
-		"large, cost, restore, snapshot, members, kills, dense and actor are only run by name")
+		"large, cost, restore, snapshot, bulk, many, members, kills, dense and actor are only run by name")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
 	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")
@@ -34,7 +34,7 @@ var (
 	other       = flag.String("other", "",
 		"the `COMMAND` of a node of a further store, with {index} (0 to 2), {dir} and {port};\n"+
 			"it need only answer Put and Range, and node 0 counts as its leader")
-	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore and snapshot, a multiple of 100")
+	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore, snapshot and many, a multiple of 100")
 	megabytes  = flag.Int("megabytes", 450, "the size of the data in the row bulk")
 	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
 	leaseTTL   = flag.Int("lease", 30, "the TTL in seconds of each tenant's lease in the row dense; 0 for no lease")

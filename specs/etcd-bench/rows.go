@@ -47,8 +47,8 @@ type figure struct {
 //	cost     puts before and after enabling authentication, or an encrypted archive in a directory
 //	restore  the time and memory of a restore from such an archive
 //	snapshot the export and import of a snapshot in etcd's format
-//	bulk     large values, with kubeadm's --snapshot-count; RecoverKV's snapshot also carries a backup, and so has
-//	         twice the size
+//	bulk     the recovery of large values, with kubeadm's --snapshot-count
+//	many     the same with small keys, which are put in transactions of 100
 //	members  the longest call while a node joins or is removed, or the leader hands over
 //	dense    the cold start of many key spaces with tenants, and the kill of one of their nodes
 //	actor    RecoverKV's cluster actor over Akka.Remote against etcd's client, and what a killed node costs it
@@ -90,6 +90,7 @@ var rows = []row{
 	{name: "restore", run: restoreFromArchive, byName: true},
 	{name: "snapshot", run: exportAndImport, byName: true},
 	{name: "bulk", run: bulkData, byName: true, etcdFlags: "--snapshot-count 10000 --quota-backend-bytes 8000000000"},
+	{name: "many", run: manyKeys, byName: true, etcdFlags: "--snapshot-count 1000 --quota-backend-bytes 8000000000"},
 	onlyAs("members-add", fault("", "A fourth node joins", aFollower, addMember)),
 	onlyAs("members-remove-follower", fault("", "A follower is removed", aFollower, removeMember)),
 	onlyAs("members-remove-leader", fault("", "The leader is removed", theLeader, removeMember)),

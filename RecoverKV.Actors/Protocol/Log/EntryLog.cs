@@ -69,6 +69,9 @@ internal sealed class EntryLog
     /// use; or <paramref name="none"/>.</summary>
     internal long FirstFactAbove(Uid uid, long none) => _index.FirstAbove(uid) ?? none;
 
+    /// <inheritdoc cref="FactIndex.BytesAfter"/>
+    internal long BytesAfter(Uid uid) => _index.BytesAfter(uid);
+
     /// <summary>Entries below this uid are in the journal only.</summary>
     public Uid MemoryFrom { get; private set; } = new(1);
 

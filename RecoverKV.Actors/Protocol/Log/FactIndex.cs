@@ -52,6 +52,10 @@ internal sealed class FactIndex(long pieceBytes = FactIndex.PieceBytes)
         return first;
     }
 
+    /// <summary>The approximate size of the entries above a uid.</summary>
+    public long BytesAfter(Uid uid) =>
+        _settled.Concat(_recent.Skip(_begin)).Where(piece => piece.Range.Last > uid).Sum(piece => piece.Bytes);
+
     /// <summary>The fact holds the range, of which no uid is in the index.</summary>
     public void Add(UidRange range, long fact, long bytes) =>
         _recent.Insert(PieceEndingAtOrAfter(_recent, _begin, range.First), new FactPiece(range, fact, fact, 1, bytes));

@@ -46,8 +46,14 @@ internal sealed record LogBase(
     {
         var from = Index.Length;
         while (from > 0 && bytes > 0) bytes -= Index[--from].Bytes;
-        return from == 0 ? this : this with { Index = Index[from..], Compacted = Index[from - 1].Range.Last };
+        return Skip(from);
     }
+
+    /// <summary>R10: drops the pieces that have no entry above a uid.</summary>
+    internal LogBase CutTo(Uid uid) => Skip(Index.TakeWhile(piece => piece.Range.Last <= uid).Count());
+
+    private LogBase Skip(int pieces) =>
+        pieces == 0 ? this : this with { Index = Index[pieces..], Compacted = Index[pieces - 1].Range.Last };
 }
 
 /// <summary>R6: maps a range of uids to the journal facts that hold their entries. If a uid was appended several times,

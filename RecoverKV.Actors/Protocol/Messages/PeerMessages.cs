@@ -149,8 +149,6 @@ internal enum Exclusion
 /// tell.</param>
 /// <param name="LeadCost">R8: how long a write would take if the sender led; zero unless a survey has measured
 /// it.</param>
-/// <param name="WriteRate">R10: how many bytes per second clients may write while a peer copies the sender's state; 0
-/// for any number.</param>
 /// <param name="SlowUplink">See <see cref="Pace.SlowUplink.Rate"/>.</param>
 /// <param name="IsReceiving">R3: whether a message of the sequencer is still arriving.</param>
 /// <param name="HasSlowSyncs">R8: whether its disk is slow enough for batches to queue up.</param>
@@ -158,7 +156,7 @@ internal enum Exclusion
 internal sealed record HeartbeatAck(
     Epoch Epoch, long Round, long Run, TimeSpan Clock, Uid Contiguous, Uid Highest, bool CutOff = false,
     Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.NewestVersion, TimeSpan LeadCost = default,
-    long WriteRate = 0, long SlowUplink = 0, bool IsReceiving = false, bool HasSlowSyncs = false, bool MayRest = false)
+    long SlowUplink = 0, bool IsReceiving = false, bool HasSlowSyncs = false, bool MayRest = false)
     : PeerMessage(Epoch);
 
 /// <summary>R5: asks the sequencer's node up to which uid a linearizable read must wait now.</summary>

@@ -18,17 +18,17 @@ internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, lo
 
     public MemberId Member => member;
 
-    public Uid Checkpoint => checkpoint;
+    public Uid Checkpoint { get; } = checkpoint;
 
-    public TimeSpan BegunAt { get; } = now;
+    /// <summary>It needs the entries above this uid.</summary>
+    public Uid Has { get; set; } = checkpoint;
 
-    public long WrittenBefore { get; } = written;
+    /// <summary>Their size when it was last queried.</summary>
+    public long Backlog { get; set; }
 
     public TimeSpan AskedAt { get; set; }
 
     public TimeSpan QueriedAt { get; set; } = now;
-
-    public TimeSpan BusyUntil { get; set; }
 
     public bool IsDisconnected { get; set; }
 
@@ -44,17 +44,11 @@ internal sealed class Receiver(MemberId member, Uid checkpoint, TimeSpan now, lo
 
     public TimeSpan MeasuredAt => _period.At;
 
-    /// <summary>The write rate that is asked for; 0 for none, and null until one has been.</summary>
-    public long? Brake { get; set; }
-
-    /// <summary>Whether slowing the writers would not be enough.</summary>
+    /// <summary>Whether its link does not carry the writes.</summary>
     public bool IsTooSlow { get; set; }
 
     /// <summary>When it should try again; null unless this transfer was given up.</summary>
     public TimeSpan? RetryAt { get; set; }
-
-    /// <summary>Whether it has taken clearly more than clients have written since it began.</summary>
-    public bool Gains(long nowWritten) => _taken >= 1.05 * (nowWritten - WrittenBefore);
 
     /// <summary>It has asked for the part after a cursor, or with null for the first one or for entries.</summary>
     public void Asked(StateCursor? after) => (_repeats, _after) = (after?.IsAt(_after) == true, after);

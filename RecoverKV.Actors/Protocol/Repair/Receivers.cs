@@ -1,27 +1,21 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol.Repair;
 
-/// <summary>R10: the peers that copy this replica's checkpoint, or fetch the entries after it. The journal grows until
-/// they have caught up, so this also decides when to slow the writers, and when to give a peer up. Not
-/// thread-safe.</summary>
+/// <summary>R10: the peers that copy a checkpoint of this replica, or fetch the entries after it. Checkpoints go on
+/// meanwhile, but the journal keeps the entries that those peers lack, which are their <i>backlog</i>. Not thread-safe.
+/// </summary>
 /// <remarks>
-/// The journal's limit is four times <c>checkpoint.bytes</c> plus twice the checkpoint's size.
-/// <list type="bullet">
-/// <item>Below a quarter of it, parts are smaller while there are clients, and each waits for the peer's disk.</item>
-/// <item>From a quarter, the transfer runs at full speed.</item>
-/// <item>From half, the writers are slowed for one period, and for longer only while that lets the peer gain.</item>
-/// <item>From the limit, a peer that makes no progress is given up.</item>
-/// <item>From twice the limit, so is one that has not gained on the writers since it began.</item>
-/// <item>From eight times the limit, or when writes have filled the disk, any peer is given up.</item>
-/// </list>
+/// While a link that carries the writes copies a checkpoint, the backlog grows by less than the checkpoint's size, and
+/// then it shrinks. It therefore stays below the limit of twice that size plus four times <c>checkpoint.bytes</c>.
+/// From a quarter of the limit, the transfer runs at full speed although there are clients. Above the limit, or when
+/// the disk needs the space, the peer is given up for a while.
 /// </remarks>
 internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpoints checkpoints, Quota quota)
 {
-    // The following times are in fetch timeouts. The checkpoint is kept this long for a silent peer, which may be
+    // The following times are in fetch timeouts. The entries are kept this long for a silent peer, which may be
     // installing its copy.
     private const int KeepFor = 300;
 
@@ -34,56 +28,60 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
     // A peer may have to verify and load the complete copy. It gets one fetch timeout for so many bytes.
     private const long InstallBytes = 8 * 1024 * 1024;
 
-    // The share of their speed that the WriteBrake leaves the writers.
-    private const double Braked = 0.6;
-
-    private const long MinWriteRate = 32 * 1024;
+    // A backlog may be this many times as large as the space that is left.
+    private const int SpareFactor = 3;
 
     private readonly Dictionary<NodeId, Receiver> _all = [];
 
     // The last pause of each node that was given up, and its end.
     private readonly Dictionary<NodeId, (TimeSpan Length, TimeSpan End)> _pauses = [];
-    private TimeSpan _expectedUntil = Times.Never;
 
-    /// <summary>From the host: the bytes of the journal after the checkpoint, their limit, and the checkpoint's
-    /// size.</summary>
-    public (long Journal, long Limit, long Checkpoint) Sizes { get; set; } = (0, long.MaxValue, 0);
+    /// <summary>From the host: the limit of a backlog, the checkpoint's size, and the bytes left until the disk counts
+    /// as full.</summary>
+    public (long Limit, long Checkpoint, long Spare) Sizes { get; set; } = (long.MaxValue, 0, long.MaxValue);
 
     /// <summary>Whether transfers should run at full speed although there are clients.</summary>
-    public bool AreUrgent => Sizes.Journal >= Sizes.Limit / 4 || quota.IsDiskFull;
+    public bool AreUrgent => quota.IsDiskFull || Current.Any(IsUrgent);
 
-    /// <summary>How many bytes per second clients should write; 0 for any number.</summary>
-    public long WriteRate { get; private set; }
-
-    /// <summary>The peers that cannot catch up, even if the writers are slowed.</summary>
+    /// <summary>The peers that cannot catch up.</summary>
     public SlowMember[] TooSlow => [.. _all.Values.Where(peer => peer.IsTooSlow).Select(peer => peer.Figures)];
+
+    /// <summary>The entries above this uid are kept for peers; null if none are.</summary>
+    public Uid? KeptAfter => _all.Count == 0 ? null : Current.MinBy(peer => peer.Has)?.Has;
+
+    private IEnumerable<Receiver> Current => _all.Values.Where(peer => peer.RetryAt is null);
 
     private TimeSpan Timeout => context.Options.FetchTimeout;
 
-    private TimeSpan Patience => StateTransfer.PartTimeouts * context.Timing.FetchTimeout;
-
     private long Written => quota.Report.Usage.Applied;
 
-    /// <summary>Whether a peer depends on the checkpoint.</summary>
-    public bool AnyDepends(TimeSpan now) => now < _expectedUntil || (_all.Count > 0 && Current(now).Any());
+    /// <summary>Whether a peer is copying the latest checkpoint.</summary>
+    public bool AnyCopiesLatest =>
+        _all.Count > 0 && Current.Any(peer => IsCopying(peer) && peer.Checkpoint == checkpoints.SavedUid);
 
-    /// <summary>Whether one has asked for something recently.</summary>
-    public bool AnyIsBusy(TimeSpan now) => Current(now).Any(peer => now < peer.BusyUntil);
+    /// <summary>The checkpoint that a peer should copy: the one that it has begun, or else the latest.</summary>
+    public Uid CheckpointFor(MemberId member) =>
+        Find(member) is { RetryAt: null } peer && IsCopying(peer) ? peer.Checkpoint : checkpoints.SavedUid;
 
-    /// <summary>Whether one has made progress recently, so that the journal may grow beyond its limit.</summary>
-    public bool AnyAdvances(TimeSpan now) => Current(now).Any(peer => now - peer.ProgressAt < Patience);
-
-    /// <summary>A peer has asked for a replaced checkpoint. The new one waits for its next attempt, because under load
-    /// it could miss every one.</summary>
-    public void CameTooLate() => _expectedUntil = context.Now + 3 * context.Timing.FetchTimeout;
-
-    public void AskedForPart(MemberId from, StateCursor? after)
+    /// <summary>The host no longer has a checkpoint that a node has asked for.</summary>
+    public void Lost(NodeId node, Uid at)
     {
-        _expectedUntil = Times.Never;
-        if (Find(from) is not { } peer || (peer.RetryAt is not null && peer.Checkpoint != checkpoints.SavedUid))
-            peer = _all[from.Node] = new Receiver(from, checkpoints.SavedUid, context.Now, Written);
+        if (_all.TryGetValue(node, out var peer) && peer.Checkpoint == at && peer.RetryAt is null) _all.Remove(node);
+    }
+
+    /// <summary>A peer asks for a part. Returns whether it may have it.</summary>
+    public bool AskedForPart(MemberId from, Uid at, StateCursor? after)
+    {
+        if (Find(from) is not { RetryAt: null } peer || peer.Checkpoint != at)
+        {
+            if (at != checkpoints.SavedUid) return false;
+            peer = _all[from.Node] = new Receiver(from, at, context.Now, Written);
+            checkpoints.KeepAfter(KeptAfter);
+        }
+
         peer.Asked(after);
-        (peer.AskedAt, peer.BusyUntil, peer.IsDisconnected) = (context.Now, context.Now + Patience, false);
+        (peer.AskedAt, peer.IsDisconnected) = (context.Now, false);
+        return true;
     }
 
     public void AskedForEntries(MemberId from, Uid first)
@@ -91,8 +89,7 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
         if (Find(from) is not { } peer) return;
         peer.Asked(null);
         peer.MayBeInstalling &= first <= peer.Checkpoint;
-        if (first < log.Entries.MemoryFrom) KeepEntriesFor(peer);
-        else peer.BusyUntil = context.Now;
+        if (first < log.Entries.MemoryFrom) (peer.AskedAt, peer.IsDisconnected) = (context.Now, false);
     }
 
     /// <summary>Parts or entries have been sent to a node.</summary>
@@ -102,100 +99,85 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
         peer.Sent(context.Now, bytes);
         if (!isLastPart) return;
         (peer.MayBeInstalling, peer.ProgressAt) = (true, context.Now + Sizes.Checkpoint / InstallBytes * Timeout);
-        KeepEntriesFor(peer);
+        peer.AskedAt = context.Now;
     }
 
     /// <summary>A node reports the bytes that it has taken, or with null that it needs nothing any more.</summary>
-    public void Reported(MemberId from, long? taken)
+    public void Reported(MemberId from, long? taken, Uid has)
     {
         if (taken is null) _all.Remove(from.Node);
         else if (Find(from) is { } peer)
         {
             peer.Reported(context.Now, taken.Value);
+            peer.Has = Uid.Max(peer.Has, has);
             if (peer.RetryAt is not null) peer.AskedAt = context.Now;
         }
     }
 
-    /// <summary>A node's process has probably ended. Only routine checkpoints wait for its restart.</summary>
+    /// <summary>A node's process has probably ended.</summary>
     public void Disconnected(NodeId node)
     {
-        if (_all.TryGetValue(node, out var peer))
-            (peer.IsDisconnected, peer.BusyUntil, peer.ProgressAt) = (true, Times.Never, Times.Never);
+        if (_all.TryGetValue(node, out var peer)) (peer.IsDisconnected, peer.ProgressAt) = (true, Times.Never);
+    }
+
+    /// <summary>The journal is about to lose its entries, so all transfers start again.</summary>
+    public void Clear()
+    {
+        _all.Clear();
+        checkpoints.KeepAfter(null);
     }
 
     public void Tick()
     {
-        WriteRate = 0;
         foreach (var (node, peer) in _all)
         {
-            if (HasEnded(peer, context.Now, KeepFor))
+            if (HasEnded(peer))
             {
                 _all.Remove(node);
                 continue;
             }
 
             Review(peer);
-            if (peer.Brake is > 0 and var rate) WriteRate = WriteRate == 0 ? rate : Math.Min(WriteRate, rate);
             // The sender asks, because a peer does not remember its senders across a restart.
             if (context.Now - peer.QueriedAt < context.Timing.FetchTimeout) continue;
-            peer.QueriedAt = context.Now;
+            (peer.QueriedAt, peer.Backlog) = (context.Now, log.Entries.BytesAfter(peer.Has));
             var query = new StatePage(log.Promised.Epoch, StateTransfer.EndId, null) { WantsReport = true };
             context.Send(node, query with { Pauses = context.Now < peer.RetryAt });
         }
+
+        checkpoints.KeepAfter(KeptAfter);
     }
 
-    // From half the limit L on, writers are slowed. With a checkpoint of at most L / 2, a link that carries the writes
-    // then catches up before the journal reaches 2 L.
+    private static bool IsCopying(Receiver peer) => peer.Has == peer.Checkpoint && !peer.MayBeInstalling;
+
+    private bool IsUrgent(Receiver peer) => peer.Backlog >= Math.Min(Sizes.Limit / 4, Sizes.Spare);
+
     private void Review(Receiver peer)
     {
-        var age = context.Now - peer.MeasuredAt;
-        var mayBrake = Sizes.Journal >= Sizes.Limit / 2 && peer.RetryAt is null
-            && context.Now - peer.ProgressAt < Period * context.Timing.FetchTimeout;
-        if (peer.Brake > 0 && !mayBrake) peer.Brake = 0;
-        if (age >= Period * Timeout || (mayBrake && peer.Brake is null && age >= Timeout)) Measure(peer, mayBrake);
-        if (peer.RetryAt is not null || context.Now - peer.ProgressAt >= Patience) return;
-        // Writers that cannot be slowed leave a longer journal, which is worth keeping for a peer that gains on them.
-        var isSpent = context.Now - peer.BegunAt >= Period * Timeout
-            && Sizes.Journal / (peer.Gains(Written) ? 8 : 2) >= Sizes.Limit;
-        // A disk that is full of data would stay so after a checkpoint.
-        if (isSpent || (quota.IsDiskFull && Written - peer.WrittenBefore >= Sizes.Limit / 16)) GiveUp(peer);
+        if (context.Now - peer.MeasuredAt >= Period * Timeout) Measure(peer);
+        // Until a checkpoint has made its entries obsolete, a peer takes no space.
+        if (peer.RetryAt is not null || peer.Has >= checkpoints.Obsolete) return;
+        var needsSpace = quota.IsDiskFull || peer.Backlog / SpareFactor > Sizes.Spare;
+        if (needsSpace || peer.Backlog > Sizes.Limit) GiveUp(peer, needsSpace);
     }
 
-    private void Measure(Receiver peer, bool mayBrake)
+    private void Measure(Receiver peer)
     {
         var known = peer.Rates.Link;
         peer.Measure(context.Now, Written);
         var (link, writes) = peer.Rates;
-        if (peer.RetryAt is not null)
+        if (peer.RetryAt is null)
         {
-            // Its link is idle, and may carry the writes by now.
-            peer.Rates = (known, writes);
-            if (known > writes) (peer.RetryAt, peer.IsTooSlow) = (context.Now, false);
+            peer.IsTooSlow = IsUrgent(peer) && link > 0 && link < writes;
             return;
         }
 
-        peer.IsTooSlow = AreUrgent && link > 0 && link < (peer.Brake > 0 ? 1 : Braked) * writes;
-        // The first period shows how far the writers can be slowed. They stay so only while that lets the peer gain,
-        // and while it needs that.
-        var helps = peer.Brake is null || link > (peer.Brake > 0 ? 1 : Braked) * writes;
-        if (!mayBrake || !helps || writes <= Braked * link)
-        {
-            if (peer.Brake > 0) peer.Brake = 0;
-            return;
-        }
-
-        if (peer.Brake is null)
-        {
-            context.Log(
-                LogEvents.WritesSlowed,
-                $"{context.Self} is slowing writes by up to half so that {peer.Member.Node} can catch up, because the "
-                + $"journal has grown by {ByteSize.Down(Sizes.Journal)} since the checkpoint that it copies");
-        }
-
-        if (peer.Brake is null or 0) peer.Brake = Math.Max(MinWriteRate, Math.Max(link, writes) / 2);
+        // Its link is idle, and may carry the writes by now.
+        peer.Rates = (known, writes);
+        if (known > writes) (peer.RetryAt, peer.IsTooSlow) = (context.Now, false);
     }
 
-    private void GiveUp(Receiver peer)
+    private void GiveUp(Receiver peer, bool needsSpace)
     {
         if (peer.Rates == default) peer.Measure(context.Now, Written);
         var node = peer.Member.Node;
@@ -203,36 +185,22 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
             ? Times.Min(2 * last.Length, MaxPause * Timeout)
             : FirstPause * Timeout;
         _pauses[node] = (pause, context.Now + pause);
-        (peer.RetryAt, peer.Brake, peer.QueriedAt) = (context.Now + pause, 0, Times.Never);
-        peer.IsTooSlow = !quota.IsDiskFull || peer.Rates.Link < peer.Rates.Writes;
+        (peer.RetryAt, peer.QueriedAt) = (context.Now + pause, Times.Never);
+        peer.IsTooSlow = !needsSpace || peer.Rates.Link < peer.Rates.Writes;
         context.Log(
             LogEvents.StateTransferGivenUp,
             $"{context.Self} gives up a state transfer, and tries again within {pause.TotalSeconds:0} s: "
-            + (quota.IsDiskFull ? $"the writes that {node} lacks have filled the disk" : peer.Figures));
-    }
-
-    private void KeepEntriesFor(Receiver peer)
-    {
-        (peer.AskedAt, peer.IsDisconnected) = (context.Now, false);
-        // A backup is more important than an observer, unless the clients have paid for its transfer.
-        var yields = log.View.HasObserver(peer.Member.Node) && peer.Brake is null;
-        peer.BusyUntil = yields ? context.Now : context.Now + Patience;
+            + (needsSpace ? $"the disk has no space for the writes that {node} lacks" : peer.Figures));
     }
 
     private Receiver? Find(MemberId member) =>
-        _all.TryGetValue(member.Node, out var peer) && peer.Member == member && !HasEnded(peer, context.Now, KeepFor)
-            ? peer
-            : null;
+        _all.TryGetValue(member.Node, out var peer) && peer.Member == member && !HasEnded(peer) ? peer : null;
 
-    // A new checkpoint frees space, so a full disk does not wait as long.
-    private IEnumerable<Receiver> Current(TimeSpan now) => _all.Values.Where(
-        peer => peer.RetryAt is null && !HasEnded(peer, now, quota.IsDiskFull ? StateTransfer.PartTimeouts : KeepFor));
-
-    private bool HasEnded(Receiver peer, TimeSpan now, int timeouts) =>
-        (peer.Checkpoint != checkpoints.SavedUid && peer.RetryAt is null) || log.View.IsInSync(peer.Member)
-        || (log.View.Roster is not null && !log.View.Lists(peer.Member.Node))
+    private bool HasEnded(Receiver peer) =>
+        log.View.IsInSync(peer.Member) || (log.View.Roster is not null && !log.View.Lists(peer.Member.Node))
         // A peer gives its sender up after the same silence.
-        || (!peer.MayBeInstalling && now - Times.Max(peer.AskedAt, peer.ProgressAt) >= Patience)
-        || (now >= peer.ProgressAt && now - peer.AskedAt
-            >= (peer.IsDisconnected ? StateTransfer.PartTimeouts : timeouts) * Timeout);
+        || (!peer.MayBeInstalling && context.Now - Times.Max(peer.AskedAt, peer.ProgressAt)
+            >= StateTransfer.PartTimeouts * context.Timing.FetchTimeout)
+        || (context.Now >= peer.ProgressAt && context.Now - peer.AskedAt
+            >= (peer.IsDisconnected ? StateTransfer.PartTimeouts : KeepFor) * Timeout);
 }

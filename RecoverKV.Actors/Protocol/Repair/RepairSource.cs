@@ -3,29 +3,14 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>R6, R10: serves entries to peers that fill their gaps, and the checkpoint to peers and backups that copy
-/// it. Not thread-safe.</summary>
-internal sealed class RepairSource(
-    ProtocolContext context, ReplicaLog log, Checkpoints checkpoints, Receivers receivers, FetchTracker fetches)
+/// <summary>R6, R10: serves entries to peers that fill their gaps, and checkpoints to peers that copy them. Not
+/// thread-safe.</summary>
+internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Receivers receivers, FetchTracker fetches)
 {
     private readonly ProtocolOptions _options = context.Options;
-    private (TimeSpan At, Uid Checkpoint) _backup = (Times.Never, Uid.Zero);
 
     /// <summary>The peers that copy the checkpoint.</summary>
     public Receivers Receivers => receivers;
-
-    /// <summary>For how long a client that takes a backup may be silent.</summary>
-    public TimeSpan BackupTimeout => StateTransfer.PartTimeouts * _options.FetchTimeout;
-
-    /// <summary>Whether a peer or a backup depends on the current checkpoint, which a new one would replace.</summary>
-    public bool IsCheckpointInUse(TimeSpan now) => HasBackup(now) || receivers.AnyDepends(now);
-
-    /// <summary>Whether one of them is at work, and not only expected to return.</summary>
-    public bool IsCheckpointBusy(TimeSpan now) => HasBackup(now) || receivers.AnyIsBusy(now);
-
-    /// <summary>A client has fetched a part of the checkpoint for a backup.</summary>
-    public void BackupProgressed(TimeSpan now, bool hasMore) =>
-        _backup = (hasMore ? now : Times.Never, checkpoints.SavedUid);
 
     /// <summary>Serves entries, from memory or from the journal. Committed entries are the same for everyone.
     /// Uncommitted ones only go to a peer that has promised the same epoch, and so synchronizes with this
@@ -36,7 +21,7 @@ internal sealed class RepairSource(
         receivers.AskedForEntries(from, message.Range.First);
         if (message.Range.First <= entries.Compacted)
         {
-            context.Send(from.Node, new Compacted(message.Epoch, message.Id, checkpoints.SavedUid));
+            context.Send(from.Node, new Compacted(message.Epoch, message.Id, receivers.CheckpointFor(from)));
             return;
         }
 
@@ -64,24 +49,28 @@ internal sealed class RepairSource(
     /// <summary>The size of the response to a request that asks for this size.</summary>
     public int BytesFor(int asked) => asked > 0 ? Math.Min(asked, _options.FetchBytes) : _options.FetchBytes;
 
-    /// <summary>Serves parts of the checkpoint, if it is still the one that the peer asks for.</summary>
+    /// <summary>Serves parts of the latest checkpoint, or of the one that the peer has begun to copy.</summary>
     public void OnFetchState(MemberId from, FetchState message)
     {
-        if (message.Id == StateTransfer.EndId) receivers.Reported(from, message.Taken);
-        else if (message.At != checkpoints.SavedUid) Refuse(from.Node, message);
+        if (message.Id == StateTransfer.EndId) receivers.Reported(from, message.Taken, message.At);
+        else if (!receivers.AskedForPart(from, message.At, message.After)) Refuse(from.Node, message);
         else
         {
-            receivers.AskedForPart(from, message.After);
             var more = Math.Clamp(message.More, 0, _options.FetchesInFlight - 1);
             context.Emit(new Effect.ServeState(from.Node, message with { More = more }));
         }
     }
 
-    /// <summary>The host has read consecutive parts; none if the checkpoint has been replaced.</summary>
+    /// <summary>The host has read consecutive parts; none if it no longer has the checkpoint.</summary>
     public void StateRead(Effect.ServeState asked, IReadOnlyList<StateChunk> parts)
     {
         var page = new StatePage(asked.Request.Epoch, asked.Request.Id, null);
-        if (parts.Count == 0) Refuse(asked.To, asked.Request);
+        if (parts.Count == 0)
+        {
+            receivers.Lost(asked.To, asked.Request.At);
+            Refuse(asked.To, asked.Request);
+        }
+
         for (var i = 0; i < parts.Count; i++)
         {
             var nextId = i + 1 < parts.Count ? -fetches.NextId() : 0;
@@ -91,14 +80,8 @@ internal sealed class RepairSource(
         }
     }
 
-    private bool HasBackup(TimeSpan now) =>
-        now - _backup.At < BackupTimeout && _backup.Checkpoint == checkpoints.SavedUid;
-
-    private void Refuse(NodeId to, FetchState request)
-    {
-        receivers.CameTooLate();
+    private void Refuse(NodeId to, FetchState request) =>
         context.Send(to, new StatePage(request.Epoch, request.Id, null));
-    }
 
     private void Send(NodeId to, Fetch request, Batch[] batches)
     {

@@ -123,7 +123,7 @@ internal sealed class StateTransfer(
         if (transfer.Early.Remove(transfer.Id, out var next)) OnStatePage(from, next);
     }
 
-    /// <summary>A peer asks whether it may stop keeping its checkpoint and its journal for this replica.</summary>
+    /// <summary>A peer asks whether it may stop keeping entries in its journal for this replica.</summary>
     /// <param name="from">The peer.</param>
     /// <param name="query">Its question.</param>
     /// <param name="knowsCommitted">Whether a sequencer has reported its commit point since the start.</param>
@@ -136,7 +136,7 @@ internal sealed class StateTransfer(
         var reply = new FetchState(log.Promised.Epoch, EndId, Uid.Zero, null);
         if (_transfer is { } transfer ? transfer.Donor != from : hasCaughtUp || context.Now < _notBefore)
             context.Send(from, reply);
-        else context.Send(from, reply with { Taken = fetches.Taken });
+        else context.Send(from, reply with { At = log.Contiguous, Taken = fetches.Taken });
     }
 
     /// <summary>The host has written a part, or has failed to write or verify it.</summary>

@@ -1,6 +1,5 @@
 using RecoverKV.Actors.Protocol.Pace;
 using RecoverKV.Actors.Protocol.Reads;
-using RecoverKV.Actors.Protocol.Repair;
 using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
@@ -11,7 +10,7 @@ internal sealed class Follower(
     ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
     Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest,
-    LeaseNotes notes, Receivers receivers, SlowUplink uplink)
+    LeaseNotes notes, SlowUplink uplink)
 {
     // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
@@ -97,7 +96,6 @@ internal sealed class Follower(
             log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion)
         {
             LeadCost = survey.LeadCost,
-            WriteRate = receivers.WriteRate,
             SlowUplink = uplink.Rate,
             IsReceiving = context.IsDelivering(log.View.Sequencer),
             HasSlowSyncs = journal.SyncTimeAt(context.Now) > context.Options.FetchTimeout / 16,

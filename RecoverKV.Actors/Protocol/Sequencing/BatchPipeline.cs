@@ -27,11 +27,10 @@ internal sealed class BatchPipeline(
     private const int WorthABatch = 64;
 
     private readonly ProtocolOptions _options = context.Options;
-    private readonly WriteBrake _brake = new(context);
 
     // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
     private readonly Queue<(Batch Batch, long Bytes, TimeSpan SentAt)> _inFlight = new();
-    private bool _commitsQuickly, _wasHeld;
+    private bool _commitsQuickly;
 
     // The commit point at the latest heartbeat rounds, indexed by their numbers.
     private readonly Uid[] _committedAt = new Uid[64];
@@ -96,9 +95,7 @@ internal sealed class BatchPipeline(
     {
         while (MaySend())
         {
-            // Only the node's own requests pass the brake.
-            var (requests, bytes) = queue.DequeueBatch(_brake.Holds ? 0 : BatchBytes);
-            _brake.Sent(bytes);
+            var (requests, bytes) = queue.DequeueBatch(BatchBytes);
             if (_options.WallClock?.Invoke() is { } time)
                 for (var i = 0; i < requests.Count; i++) requests[i] = requests[i].At(time);
             var batch = new Batch(view.Epoch, Last.Next, requests);
@@ -117,14 +114,6 @@ internal sealed class BatchPipeline(
 
             Last = batch.Last;
         }
-    }
-
-    /// <summary>R10: adjusts the brake, and sends what it has held back.</summary>
-    public void Pace(TimeSpan silenceLimit)
-    {
-        if (_wasHeld) Send();
-        _brake.Tick(followers.WriteRate(silenceLimit), Last, queue.Count);
-        _wasHeld = _brake.Holds;
     }
 
     // A replica outside the in-sync set fetches what it is not sent. One that is far behind gets only heartbeats, so
@@ -149,7 +138,6 @@ internal sealed class BatchPipeline(
     private bool MaySend()
     {
         if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
-        if (_brake.Holds && first.Session != OwnRequests.Session) return false;
         if (_inFlight.Count == 0) return true;
         var most = BatchBytes;
         if (!HasRoom(Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, most)))) return false;

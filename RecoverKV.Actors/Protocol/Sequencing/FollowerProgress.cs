@@ -64,9 +64,6 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <inheritdoc cref="HeartbeatAck.LeadCost"/>
     public TimeSpan LeadCost { get; private set; }
 
-    /// <inheritdoc cref="HeartbeatAck.WriteRate"/>
-    public long WriteRate { get; private set; }
-
     /// <inheritdoc cref="HeartbeatAck.SlowUplink"/>
     public long SlowUplink { get; private set; }
 
@@ -135,7 +132,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
             (Run, HasLeft, Resends) = (ack.Run, false, 0);
         }
 
-        (WriteRate, SlowUplink) = (ack.WriteRate, ack.SlowUplink);
+        SlowUplink = ack.SlowUplink;
         (IsReceiving, HasSlowSyncs) = (ack.IsReceiving, ack.HasSlowSyncs);
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);

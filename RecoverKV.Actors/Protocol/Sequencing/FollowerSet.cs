@@ -102,19 +102,6 @@ internal sealed class FollowerSet
     /// <summary>A copy of each replica's contiguous uid.</summary>
     public Dictionary<MemberId, Uid> Progress() => _all.ToDictionary(f => f.Member, f => f.Contiguous);
 
-    /// <summary>R10: the lowest write rate that a replica asks for, unless it is silent; 0 if none does.</summary>
-    public long WriteRate(TimeSpan silenceLimit)
-    {
-        var rate = 0L;
-        foreach (var follower in All)
-        {
-            if (follower.WriteRate > 0 && _context.Now - follower.HeardAt <= silenceLimit)
-                rate = rate > 0 ? Math.Min(rate, follower.WriteRate) : follower.WriteRate;
-        }
-
-        return rate;
-    }
-
     private FollowerProgress NewFollower(MemberId member, bool isInSync) =>
         new(member, isInSync, _context.Now, CollectionsMarshal.GetValueRefOrAddDefault(_flows, member.Node, out _)
             ??= new FlowWindow(_context.Options));

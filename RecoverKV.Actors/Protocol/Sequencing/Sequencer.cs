@@ -207,7 +207,6 @@ internal sealed class Sequencer
         RefuseIfBlocked(view);
         view.Batches.Truncated = _replica.Truncated;
         view.Batches.Resend();
-        view.Batches.Pace(view.SilenceLimit);
         if (_policy.Excluded(view, _replica) is var excluded && !excluded.AsSpan().SequenceEqual(view.Excluded))
         {
             view.Excluded = excluded;

@@ -39,6 +39,9 @@ internal readonly record struct SpaceReport(
 {
     public const string WaitsForHistory = "waiting for the key history to be compacted";
 
+    // A write is in the journal, in its write-ahead log and in the next checkpoint.
+    private const int CopiesOnDisk = 3;
+
     /// <inheritdoc cref="Quota.HasExcessHistory"/>
     public bool HasExcessHistory { get; init; }
 
@@ -80,7 +83,7 @@ internal readonly record struct SpaceReport(
     }
 
     /// <summary>Whether a checkpoint would not fit on the disk after a write that needs this much space.</summary>
-    public bool IsDiskTooTight(long space) => space > 0 && Usage.Checkpoint > MaxCheckpoint - PageUse.MaxTimes * space;
+    public bool IsDiskTooTight(long space) => space > 0 && Usage.Checkpoint > MaxCheckpoint - space;
 
     /// <summary>For the status of the sequencer's node: why the cluster is full or nearly so; null if it is
     /// not.</summary>
@@ -98,14 +101,13 @@ internal readonly record struct SpaceReport(
         : (Lacks & ~Lack.History) != Lack.None ? $"it cannot store more data: {NoMemory(Node)}"
         : null;
 
-    private (Lack Lack, string Reason)? Shortage(long space, MemberShortage[] others) =>
-        Shortage(space, PageUse.MaxTimes * space, others);
+    private (Lack Lack, string Reason)? Shortage(long space, MemberShortage[] others) => Shortage(space, space, others);
 
     private (Lack Lack, string Reason)? Shortage(long inMemory, long inCheckpoint, MemberShortage[] others)
     {
         if (Usage.Memory + inMemory > MaxMemory) return (Lack.Memory, NoMemory(Node));
         // R13: after a large deletion, the next write frees more disk space than it takes, and nothing else would.
-        var freesDisk = Usage.FreedByNextWrite > PageUse.MaxTimes * inMemory;
+        var freesDisk = Usage.FreedByNextWrite > CopiesOnDisk * inMemory;
         if (!freesDisk && DiskFull is not null) return (Lack.Disk, $"the disk of {Node} is full: {DiskFull}");
         if (!freesDisk && Usage.Checkpoint > MaxCheckpoint - inCheckpoint)
             return (Lack.Disk, $"the disk of {Node} is full: a larger checkpoint would not fit");

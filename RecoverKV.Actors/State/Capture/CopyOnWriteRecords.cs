@@ -21,6 +21,8 @@ internal sealed class CopyOnWriteRecords
 
     public bool Has(int slot) => _slots.Contains(slot);
 
+    public ReadOnlySpan<byte> Key(int slot) => _records.KeyBytes(At(slot));
+
     /// <summary>Copies the record of a slot.</summary>
     public void Add(int slot, in KeyRecord record)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Hashing;
 
 namespace RecoverKV.Actors.State;
 
@@ -55,34 +54,15 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
 
     private static FormatException Torn() => new("a key block ends in the middle of a record");
 
-    /// <summary>Copies the remaining records.</summary>
-    public List<KeyRecord> ToRecords()
-    {
-        var (bytes, records, at) = (_remaining.ToArray().AsMemory(), new List<KeyRecord>(), 0);
-        while (Next())
-        {
-            at += Record.Length;
-            records.Add(new KeyRecord(
-                bytes.Slice(at - Value.Length - Key.Length, Key.Length), bytes.Slice(at - Value.Length, Value.Length),
-                Fields));
-        }
-
-        return records;
-    }
-
-    /// <summary>The checksum of a row, including its start key.</summary>
-    public static ulong Checksum(ReadOnlySpan<byte> start, ReadOnlySpan<byte> records) =>
-        XxHash3.HashToUInt64(records, (long)XxHash3.HashToUInt64(start));
-
     /// <summary>Writes a record and returns its length.</summary>
-    public static int Write(Span<byte> to, in KeyRecord record)
+    public static int Write(Span<byte> to, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
     {
-        BinaryPrimitives.WriteInt32LittleEndian(to, record.Key.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(to[sizeof(int)..], record.Value.Length);
-        var numbers = record.Fields.Write(to[Head..]);
+        BinaryPrimitives.WriteInt32LittleEndian(to, key.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(to[sizeof(int)..], value.Length);
+        var numbers = fields.Write(to[Head..]);
         to[Head - 1] = (byte)numbers;
-        record.Key.Span.CopyTo(to[(Head + numbers)..]);
-        record.Value.Span.CopyTo(to[(Head + numbers + record.Key.Length)..]);
-        return Head + numbers + record.Key.Length + record.Value.Length;
+        key.CopyTo(to[(Head + numbers)..]);
+        value.CopyTo(to[(Head + numbers + key.Length)..]);
+        return Head + numbers + key.Length + value.Length;
     }
 }

@@ -26,4 +26,28 @@ internal sealed record KeyRow(
             ? new KeyRow(records, count, records[first], records[last])
             : throw new FormatException("a key block is empty");
     }
+
+    /// <summary>Its keys, as slices of its bytes.</summary>
+    public List<KeyRecord> ToRecords()
+    {
+        var records = new List<KeyRecord>(Count);
+        for (var block = new KeyBlock(Records.Span); block.Next();)
+        {
+            var value = Records.Length - block.Remaining.Length - block.Value.Length;
+            records.Add(new KeyRecord(
+                Records[(value - block.Key.Length)..value], Records.Slice(value, block.Value.Length), block.Fields));
+        }
+
+        return records;
+    }
+
+    /// <summary>Its first keys: as many as fit with a second copy of the last, but at least one.</summary>
+    public KeyRow Cut(long maxBytes)
+    {
+        if (Records.Length + Last.Length <= maxBytes) return this;
+        var length = 0;
+        for (var block = new KeyBlock(Records.Span); block.Next(); length += block.Record.Length)
+            if (length > 0 && length + block.Record.Length + block.Key.Length > maxBytes) break;
+        return Of(Records[..length]);
+    }
 }

@@ -40,6 +40,9 @@ internal sealed record SessionRecord(
         init => (Held, Forgotten) = (value, null);
     }
 
+    /// <summary>The number of all responses.</summary>
+    public int Count => Held.Length + (Forgotten?.All().Count() ?? 0);
+
     /// <summary>The <see cref="SessionTable.Size"/> of all responses.</summary>
     public long Bytes => Held.Sum(SessionTable.Size) + (Forgotten?.All().Sum(a => a.Size) ?? 0);
 
@@ -60,57 +63,33 @@ internal sealed record SessionRecord(
 /// is unknown, because the sequencer may renew it without a log entry.</param>
 internal readonly record struct LeaseRecord(long Id, long Granted, long TimeToLive, long CountedFrom = 0);
 
-/// <summary>A batch of changes to a checkpoint. Removals are applied before additions.</summary>
+/// <summary>Some records of a state.</summary>
 internal sealed class StatePart
 {
-    /// <summary>Keys that were deleted. They may have been created again since.</summary>
-    public List<byte[]> Deleted { get; init; } = [];
-
-    /// <summary>Keys that were put.</summary>
+    /// <summary>Single keys.</summary>
     public List<KeyRecord> Keys { get; } = [];
 
-    /// <summary>In a state transfer, these may take the place of <see cref="Keys"/>.</summary>
+    /// <summary>Keys as a checkpoint stores them. These may take the place of <see cref="Keys"/>.</summary>
     public List<KeyRow> Rows { get; init; } = [];
 
     /// <summary>The number of keys in either format.</summary>
     public int KeyCount => Keys.Count + Rows.Sum(row => row.Count);
 
-    /// <summary>The ids of leases to remove. They may have been granted again since.</summary>
-    public List<long> EndedLeases { get; init; } = [];
+    /// <summary>The keys in either format.</summary>
+    public IEnumerable<KeyRecord> AllKeys => Keys.Concat(Rows.SelectMany(row => row.ToRecords()));
 
-    /// <summary>Leases that were granted.</summary>
     public List<LeaseRecord> Leases { get; init; } = [];
 
-    /// <summary>Changes below this number are compacted and can be removed.</summary>
-    public long HistoryFrom { get; set; }
-
-    /// <summary>New changes of the key history, in order.</summary>
+    /// <summary>Changes of the key history, in order.</summary>
     public List<HistoryRow> History { get; init; } = [];
 
-    /// <summary>Sessions that were evicted.</summary>
-    public List<long> Ended { get; init; } = [];
-
-    /// <summary>Sessions that were opened or used.</summary>
     public List<SessionRecord> Sessions { get; } = [];
 
-    /// <summary>R16: the ids of users and roles that were deleted.</summary>
-    public List<long> EndedAccess { get; init; } = [];
-
-    /// <summary>R16: the records of users and roles that were added or changed.</summary>
+    /// <summary>R16: the records of users and roles.</summary>
     public List<AccessRecord> Access { get; init; } = [];
 
-    /// <summary>The memory of its keys and history rows, without <see cref="InHistory"/>. A capture sets it.</summary>
-    public long OwnBytes { get; set; }
-
-    /// <summary>The positions in the key history between which the records of its deleted keys are.</summary>
-    public (long From, long To) InHistory { get; set; }
-
-    /// <summary>The bytes of <see cref="InHistory"/> that the history has freed, and that this part keeps.</summary>
-    public long BytesFreedBy(History history) =>
-        Math.Clamp(history.FreedBytes, InHistory.From, InHistory.To) - InHistory.From;
-
-    /// <summary>What its records add to the digest of a state. It must have no <see cref="Rows"/>.</summary>
-    public ulong ComputeDigest() => Keys.Select(key => KeySpace.DigestOf(key))
+    /// <summary>What its records add to the digest of a state.</summary>
+    public ulong ComputeDigest() => AllKeys.Select(key => KeySpace.DigestOf(key))
         .Concat(Leases.Select(LeaseTable.DigestOf)).Concat(Access.Select(record => record.Digest))
         .Aggregate(0UL, (sum, digest) => sum + digest);
 

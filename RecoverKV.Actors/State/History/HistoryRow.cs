@@ -50,6 +50,7 @@ internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory
             (last, at) = (at, at + length);
         }
 
+        if (number <= from) throw new FormatException($"the key history lacks change {from}");
         var row = new HistoryRow(from, number - 1, Bytes[begin..at]);
         if (Stamps.Length == 0) return row;
         var (oldest, newest) = (Change.Read(Bytes[begin..]), Change.Read(Bytes[last..]));

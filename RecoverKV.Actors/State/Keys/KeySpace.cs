@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
@@ -20,11 +21,10 @@ internal sealed class KeySpace
     private List<int> _unbound = [];
 
     /// <param name="leases">The leases that keys can be attached to.</param>
-    /// <param name="maxRemoved">R10: above this many deletions since a capture, the next capture is a full one.</param>
-    public KeySpace(LeaseTable leases, int maxRemoved)
+    public KeySpace(LeaseTable leases)
     {
         _keys = new KeyTable(History);
-        (_leases, Changed) = (leases, new ChangedKeys(_keys, maxRemoved));
+        (_leases, Captured) = (leases, new CapturedKeys(_keys));
     }
 
     /// <summary>The current keys.</summary>
@@ -33,8 +33,8 @@ internal sealed class KeySpace
     /// <summary>Their earlier versions.</summary>
     public History History { get; } = new();
 
-    /// <summary>R10: which keys the next checkpoint must have.</summary>
-    public ChangedKeys Changed { get; }
+    /// <summary>R10: the keys that a checkpoint has yet to write.</summary>
+    public CapturedKeys Captured { get; }
 
     /// <summary>A sum over all keys; see <see cref="KeyValueState.Digest"/>.</summary>
     public ulong Digest { get; private set; }
@@ -58,7 +58,7 @@ internal sealed class KeySpace
         var slot = _keys.Find(key);
         if (slot >= 0)
         {
-            Changed.Putting(slot);
+            Captured.Putting(slot);
             var before = _keys.Record(slot);
             Digest -= DigestOf(before);
             if (before.Fields.Lease != lease) _leases.Release(slot, before.Fields.Lease);
@@ -72,7 +72,7 @@ internal sealed class KeySpace
             var change = History.Add(revision, key.Bytes.Span, TakeTombstone(key), null);
             slot = _keys.Add(key, value, fields);
             _keys.Change(slot) = change;
-            Changed.Added(slot);
+            Captured.Added(slot);
         }
 
         _leases.Bind(slot, lease);
@@ -87,7 +87,7 @@ internal sealed class KeySpace
         Digest -= DigestOf(before);
         _leases.Release(slot, before.Fields.Lease);
         var change = History.Add(revision, before.Key.Span, _keys.Change(slot), before, deletes: true);
-        Changed.Deleting(slot, History, change);
+        Captured.Deleting(slot);
         _keys.Delete(slot, change);
     }
 

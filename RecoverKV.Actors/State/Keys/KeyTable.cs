@@ -71,7 +71,7 @@ internal sealed class KeyTable
     }
 
     /// <summary>An approximate upper bound of the keys' size in a checkpoint.</summary>
-    public long FileBytes => _records.FileBytes;
+    public long FileBytes => _records.LiveBytes;
 
     /// <summary>What a key adds to <see cref="Bytes"/> at most.</summary>
     public static long MaxBytes(Key key, int valueLength) =>

@@ -61,9 +61,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <summary>The size of the live records.</summary>
     public long LiveBytes { get; private set; }
 
-    /// <summary>An approximate upper bound of the records' size in a checkpoint.</summary>
-    public long FileBytes { get; private set; }
-
     /// <summary>The size of the live records, plus removed ones that are not yet reclaimed.</summary>
     public long UsedBytes { get; private set; }
 
@@ -159,7 +156,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         segment.Live += length;
         UsedBytes += length;
         LiveBytes += length;
-        FileBytes += PageUse.Of(length);
         return new RecordAddress(number, offset);
     }
 
@@ -184,7 +180,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         BinaryPrimitives.WriteInt32LittleEndian(segment.Bytes.AsSpan(address.Offset), Removed);
         segment.Live -= length;
         LiveBytes -= length;
-        FileBytes -= PageUse.Of(length);
         if (segment.Live == 0 && address.Segment != _last) Drop(address.Segment);
     }
 

@@ -43,8 +43,7 @@ internal sealed class Lease(LeaseRecord record)
 /// R13: the client leases. Those that clients request have positive ids. A lease with a negative id implements the TTL
 /// of one key, and is removed when that key is detached. Changes only by applying the log. Not thread-safe.
 /// </summary>
-/// <param name="maxChanged">Tracking stops above this many changes, and the next capture is a full one.</param>
-internal sealed class LeaseTable(int maxChanged)
+internal sealed class LeaseTable
 {
     /// <summary>The approximate memory used by one lease.</summary>
     public const long BytesOfLease = 256;
@@ -59,8 +58,6 @@ internal sealed class LeaseTable(int maxChanged)
     private readonly Dictionary<long, Lease> _leases = [];
     private readonly LeaseOrder _order = new();
 
-    // The leases changed since the last capture; null for a removed one.
-    private Dictionary<long, Lease?> _changed = [];
     private long _capture = 1;
     private long _slotCapacity;
 
@@ -70,8 +67,10 @@ internal sealed class LeaseTable(int maxChanged)
     public int Count => _leases.Count;
 
     /// <summary>An upper estimate of the memory that it really has.</summary>
-    public long HeldBytes =>
-        HeldByLease * Count + HeldByEntry * (_leases.Capacity + _changed.Capacity) + HeldBySlot * _slotCapacity;
+    public long HeldBytes => HeldByLease * Count + HeldByEntry * _leases.Capacity + HeldBySlot * _slotCapacity;
+
+    /// <summary>An upper estimate of their size in a checkpoint.</summary>
+    public long FileBytes => 40L * Count;
 
     /// <summary>How many of them have an age on the clock. One that is being renewed has none.</summary>
     public int Aging { get; private set; }
@@ -99,7 +98,6 @@ internal sealed class LeaseTable(int maxChanged)
     public Lease Grant(LeaseRecord record)
     {
         var lease = Restore(record with { CountedFrom = Clock.AfterGrant });
-        Change(record.Id, lease);
         Granted?.Invoke(lease);
         return lease;
     }
@@ -122,7 +120,6 @@ internal sealed class LeaseTable(int maxChanged)
         Aging += reading == 0 ? -1 : lease.Record.CountedFrom == 0 ? 1 : 0;
         if (lease.Captured.Capture != _capture) lease.Captured = (_capture, lease.Record.CountedFrom);
         lease.Record = lease.Record with { CountedFrom = reading };
-        Change(lease.Record.Id, lease);
     }
 
     /// <summary>Removes a lease that has no keys left.</summary>
@@ -136,7 +133,6 @@ internal sealed class LeaseTable(int maxChanged)
         if (_leases.Count < _leases.Capacity / 4 - MinCapacity) _leases.TrimExcess();
         if (lease.Record.CountedFrom != 0) Aging--;
         Digest -= DigestOf(lease.Record);
-        Change(lease.Record.Id, null);
     }
 
     /// <summary>Attaches the key in a slot to a lease. Does nothing for id 0.</summary>
@@ -164,39 +160,17 @@ internal sealed class LeaseTable(int maxChanged)
         if (id < 0 && slots.Count == 0) Remove(lease);
     }
 
-    /// <summary>
-    /// R10: the leases changed since the last capture, with null for removed ones, or all leases if <see cref="IsAll"/>
-    /// is set. Later changes do not affect the result.
-    /// </summary>
-    public IEnumerable<(long Id, LeaseRecord? Record)> Capture()
+    /// <summary>R10: the leases as they are now, in any order. Later changes do not affect the result.</summary>
+    public IEnumerable<LeaseRecord> Capture()
     {
-        var captured = IsAll ? _order.Walk().Select(l => new KeyValuePair<long, Lease?>(l.Record.Id, l)) : _changed;
-        (_changed, IsAll) = ([], false);
         _capture++;
-        return captured.Select(pair => (pair.Key, AsCaptured(pair.Value)));
+        return _order.Walk().Select(lease => lease.Captured.Capture == _capture
+            ? lease.Record with { CountedFrom = lease.Captured.CountedFrom }
+            : lease.Record);
     }
 
-    private LeaseRecord? AsCaptured(Lease? lease) => lease?.Captured.Capture == _capture
-        ? lease.Record with { CountedFrom = lease.Captured.CountedFrom }
-        : lease?.Record;
-
-    /// <summary>R10: whether the next capture must contain all leases.</summary>
-    public bool IsAll { get; private set; }
-
-    /// <summary>R10: discards the latest capture. The next one contains all leases.</summary>
-    public void Abandon()
-    {
-        _order.EndWalk();
-        (_changed, IsAll) = ([], true);
-    }
-
-    private void Change(long id, Lease? lease)
-    {
-        if (IsAll) return;
-        _changed[id] = lease;
-        // This does not affect the capture in progress.
-        if (_changed.Count > maxChanged) (_changed, IsAll) = ([], true);
-    }
+    /// <summary>R10: discards the rest of the latest capture.</summary>
+    public void Abandon() => _order.EndWalk();
 
     /// <summary>The checksum of a lease in a checkpoint.</summary>
     public static ulong ChecksumOf(LeaseRecord lease) =>

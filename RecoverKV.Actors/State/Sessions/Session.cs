@@ -50,9 +50,6 @@ internal sealed class Session(long id)
     /// <summary>Its node in the least-recently-used list.</summary>
     public LinkedListNode<Session> Node { get; set; } = null!;
 
-    /// <summary>R10: changed since the last capture.</summary>
-    public bool IsChanged { get; set; }
-
     /// <summary>R10: whether the current capture has yet to emit it.</summary>
     public bool IsCaptured { get; set; }
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Actors.State.Sessions;
 using RecoverKV.Client.Contracts;
 
@@ -32,14 +33,14 @@ internal sealed class SessionTable
     private readonly SessionLimits _limits;
     private readonly Dictionary<long, Session> _sessions = [];
     private readonly LinkedList<Session> _leastRecentFirst = new();
-    private readonly ChangedSessions _changed;
+    private readonly CapturedSessions _captured = new();
     private readonly OldestAnswers _oldest, _oldestWithPrevious;
     private SessionHeap _heap;
     private long _memoryLimit = long.MaxValue;
 
-    internal SessionTable(SessionLimits limits, int maxEvicted)
+    internal SessionTable(SessionLimits limits)
     {
-        (_limits, _changed) = (limits, new ChangedSessions(maxEvicted));
+        _limits = limits;
         _oldest = new OldestAnswers(_sessions, static session => session.Oldest);
         _oldestWithPrevious = new OldestAnswers(_sessions, static session => session.OldestWithPrevious);
     }
@@ -52,7 +53,7 @@ internal sealed class SessionTable
 
     /// <summary>An upper estimate of the heap that all sessions and their responses take.</summary>
     internal long HeldBytes =>
-        _heap.All + EntryBytes * _sessions.Capacity + _changed.HeldBytes + _oldest.HeldBytes
+        _heap.All + EntryBytes * _sessions.Capacity + _captured.HeldBytes + _oldest.HeldBytes
         + _oldestWithPrevious.HeldBytes;
 
     /// <summary>
@@ -74,7 +75,6 @@ internal sealed class SessionTable
     {
         var session = new Session(uid.Value) { Used = uid.Value, Owner = owner };
         Add(session);
-        _changed.Changing(session);
         Evict();
         GiveWay();
     }
@@ -99,7 +99,7 @@ internal sealed class SessionTable
     public WriteAnswer? Settled(Uid uid, WriteRequest request)
     {
         if (SessionOf(request.Session) is not { } session) return Refusal(request, WriteStatus.SessionUnknown);
-        _changed.Changing(session);
+        _captured.Changing(session);
         session.Used = uid.Value;
         if (session.Node != _leastRecentFirst.Last)
         {
@@ -120,7 +120,7 @@ internal sealed class SessionTable
     public void Keep(WriteAnswer answer)
     {
         var session = SessionOf(answer.Session)!;
-        _changed.Changing(session);
+        _captured.Changing(session);
         Tally(session, -1);
         session.Add(
             SizeOfPrevious(answer) > _limits.PreviousBytes
@@ -138,8 +138,8 @@ internal sealed class SessionTable
         GiveWay();
     }
 
-    /// <summary>R10: which sessions a checkpoint must have.</summary>
-    internal ChangedSessions Changed => _changed;
+    /// <summary>R10: the sessions that a checkpoint has yet to write.</summary>
+    internal CapturedSessions Captured => _captured;
 
     /// <summary>R10: all sessions, the least recently used one first.</summary>
     internal IEnumerable<Session> All => _leastRecentFirst;
@@ -188,6 +188,18 @@ internal sealed class SessionTable
     {
         Bytes += sign * session.Bytes;
         _heap = _heap.Plus(session.Heap, sign);
+    }
+
+    /// <summary>Drops the previous versions from all stored responses. It is not replicated.</summary>
+    internal void DropPrevious()
+    {
+        while (_heap.Previous > 0)
+        {
+            var session = _oldestWithPrevious.Find();
+            Tally(session, -1);
+            session.DropOldestPrevious();
+            Tally(session, 1);
+        }
     }
 
     // Previous versions go first while they are the larger half, because a retry can do without them.
@@ -240,7 +252,7 @@ internal sealed class SessionTable
         while (_sessions.Count > _limits.Sessions || (Bytes > _limits.Bytes && _sessions.Count > 1))
         {
             var oldest = _leastRecentFirst.First!.Value;
-            _changed.Ending(oldest);
+            _captured.Changing(oldest);
             _leastRecentFirst.RemoveFirst();
             _sessions.Remove(oldest.Id);
             Tally(oldest, -1);

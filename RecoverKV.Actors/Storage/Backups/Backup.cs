@@ -1,9 +1,11 @@
+using System.Buffers.Binary;
 using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
@@ -21,6 +23,10 @@ internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int 
 
     /// <summary>Whether it was converted from the data of etcd.</summary>
     public bool IsFromEtcd => Cluster == Guid.Empty;
+
+    /// <summary>No client resumes its session in a restored cluster, and cached responses may have compacted values.
+    /// </summary>
+    public BackupInfo WithoutSessions => this with { Totals = Totals with { Sessions = 0, SessionBytes = 0 } };
 
     /// <summary>
     /// The same keys with the revision raised by <paramref name="bump"/>, and all earlier revisions compacted. The uid
@@ -58,81 +64,90 @@ internal static class Backup
 {
     private const string Replica = "sealed backup";
 
-    // Marks backups from builds that wrote no seal.
-    private const string Unsealed = "backup";
+    /// <summary>Marks backups from builds that wrote no seal.</summary>
+    internal const string Unsealed = "backup";
 
     /// <summary>The name of the temporary directory in which a restore builds a data directory.</summary>
     internal const string Unfinished = "restoring";
 
-    private const int CopyBytes = 1024 * 1024;
-
     // Entries of the restored cluster begin in a view of their own.
     private static readonly Epoch First = new(1);
 
-    /// <summary>Completes a backup after all of its parts have been written.</summary>
-    /// <exception cref="BadBackupException">The parts do not match the expected totals.</exception>
-    public static BackupInfo Finish(CheckpointFile file, BackupInfo info)
+    /// <summary>The metadata in the file of a backup.</summary>
+    public static CheckpointHead HeadOf(BackupInfo info) => new(Replica, info.Cluster, info.Totals, LogBase.None with
     {
-        if (info.Totals.Differs(file.Sum()) is { } wrong)
+        Applied = info.At,
+        Committed = info.At,
+        View = View.None with { FrameSize = info.FrameSize, Roster = info.Roster },
+    });
+
+    /// <summary>Completes a backup after all of its parts have been added, and makes it durable.</summary>
+    /// <exception cref="BadBackupException">The parts do not match the expected totals.</exception>
+    public static BackupInfo Finish(CheckpointBuilder file, BackupInfo info)
+    {
+        if (info.Totals.Differs(file.EndRecords()) is { } wrong)
             throw new BadBackupException($"the received data does not match what the node announced ({wrong})");
-        file.FinishIncoming(Head(Replica, info.Cluster, info.Totals, LogBase.None with
-        {
-            Applied = info.At,
-            Committed = info.At,
-            View = View.None with { FrameSize = info.FrameSize, Roster = info.Roster },
-        }));
-        file.MakeSingle();
-        BackupSeal.Put(file.Path);
+        file.Finish(HeadOf(info));
+        file.Sync(DiskPace.Hurried);
         return info;
     }
 
-    /// <summary>Writes a state that is in memory to a new backup file.</summary>
+    /// <summary>Writes a state that is in memory to a new backup file, without its sessions.</summary>
     /// <exception cref="BadBackupException">The file does not match the expected totals.</exception>
     public static void Write(
         string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
     {
         const int partRecords = 8192, partBytes = 1024 * 1024;
-        state.AbandonCapture();
         var capture = state.Capture();
-        using var file = CheckpointFile.Open(path);
-        for (var part = new StatePart(); part is not null; part = capture.Next(partRecords, partBytes))
+        using var file = CheckpointBuilder.Create(path);
+        while (capture.Next(partRecords, partBytes) is { } part)
         {
             cancellation.ThrowIfCancellationRequested();
-            file.Take(info.At, part, hurries: true);
+            if (part.Sessions.Count == 0) file.AddCaptured(part);
+            file.WriteBack(DiskPace.Hurried);
         }
 
-        Finish(file, info);
+        Finish(file, info.WithoutSessions);
+    }
+
+    /// <summary>Opens a verified backup. One of an earlier format is first converted into a temporary file.</summary>
+    public static PartFile OpenAsCurrent(string path, BackupInfo info, string temporary)
+    {
+        if (PartFile.OpenIfCurrent(path) is { } current) return current;
+        using (var source = CheckpointFile.Open(path))
+        using (var copy = CheckpointBuilder.Create(temporary))
+        {
+            var totals = default(RestoreEdit).Copy(source, info, copy, DiskPace.Deferred);
+            copy.Finish(HeadOf(info with { Totals = totals }));
+        }
+
+        return (PartFile)CheckpointFile.Open(temporary);
     }
 
     /// <summary>Reads and verifies a whole backup.</summary>
     /// <exception cref="BadBackupException">The file is damaged, incomplete, too new, or not a backup.</exception>
-    public static BackupInfo Verify(string path, CheckpointRows.KeyAction? eachKey = null)
+    public static BackupInfo Verify(string path, KeyAction? eachKey = null)
     {
         if (!File.Exists(path))
             throw new BadBackupException(
                 Directory.Exists(path) ? $"{path} is a directory, not a backup file" : $"{path}: no such file");
         try
         {
-            // This also rejects a pipe, whose opening would block until it has a writer.
-            if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
-            if (EtcdDatabase.IsIn(path))
+            var start = EtcdDatabase.StartOf(path);
+            if (EtcdDatabase.Begins(start))
                 throw new BadBackupException(
                     $"{path} is a snapshot of etcd, not a RecoverKV backup; use `recoverkv restore` or "
                     + "`recoverkv space restore`");
-            using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-            if (JournalFile.Scalar(connection, "PRAGMA application_id") is not (long)CheckpointFile.ApplicationId)
-                throw new BadBackupException($"{path} is not a RecoverKV backup");
-            if (CheckpointReader.IncomingOf(connection) is not null || CheckpointHead.Read(connection) is not { } head)
-                throw new BadBackupException($"{path} is incomplete: the backup did not finish");
+            if (IsOtherDatabase(start)) throw new BadBackupException($"{path} is not a RecoverKV backup");
+            using var file = CheckpointFile.TryOpen(path)
+                ?? throw new BadBackupException($"{path} is incomplete: the backup did not finish");
+            var head = file.Head;
             if (head.Replica is not (Replica or Unsealed))
                 throw new BadBackupException(
                     $"{path} is the checkpoint of {head.Replica}, not a backup; create one with `recoverkv backup`");
-            if (JournalFile.Scalar(connection, "PRAGMA quick_check(1)") as string is var check and not "ok")
-                throw new BadBackupException($"{path} is damaged: {check?.ReplaceLineEndings(" ")}");
-            if (head.Totals.Differs(CheckpointReader.Sum(connection, eachKey)) is { } wrong)
+            if (head.Totals.Differs(file.Sum(eachKey)) is { } wrong)
                 throw new BadBackupException($"{path} is damaged: its contents do not match its header ({wrong})");
-            if (head.Replica != Unsealed && !BackupSeal.IsWhole(path))
-                throw new BadBackupException($"{path} is damaged: checksum mismatch");
+            file.CheckSeal();
             var view = head.Base.View;
             return new BackupInfo(head.Cluster, head.Base.Applied, head.Totals, view.FrameSize, view.Roster);
         }
@@ -207,6 +222,13 @@ internal static class Backup
         var view = FirstView(edit.StartOf(backup), nodes);
         foreach (var member in view.Members) Restore(path, backup, edit, directoryOf(member.Node.Name), member, view);
         return view.Cluster;
+    }
+
+    private static bool IsOtherDatabase(byte[] start)
+    {
+        const int applicationIdAt = 68;
+        return EtcdDatabase.BeginsAsSqlite(start) && start.Length >= applicationIdAt + sizeof(int)
+            && BinaryPrimitives.ReadInt32BigEndian(start.AsSpan(applicationIdAt)) != CheckpointFile.ApplicationId;
     }
 
     private static View FirstView(BackupInfo info, IReadOnlyList<string> nodes)
@@ -286,30 +308,22 @@ internal static class Backup
         var (id, store, journal) = (
             Identity.PersistenceIdOf(member), Path.Combine(directory, CheckpointFile.Name),
             Path.Combine(directory, JournalFile.Name));
-        // Copy into a new file, because the backup may be read-only.
-        using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
-        using (var to = PrivateFile.Create(store))
-        {
-            var buffer = new byte[CopyBytes];
-            while (from.Read(buffer) is > 0 and var read)
-            {
-                to.Write(buffer, 0, read);
-                if (hurries) FileSync.TryWriteBack(to.SafeFileHandle, store, to.Position - read, read, waits: false);
-            }
-
-            // Remove the seal and any snapshot trailer.
-            to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
-        }
-
         // All nodes get the same promise and view, as if they had formed the cluster together.
         var promised = new Promised(First, view.Sequencer);
         Fact[] facts = [promised, new ViewAccepted(view, [], info.At)];
-        using (var file = CheckpointFile.Open(store))
+        var from = new LogBase(
+            info.At, facts.Length, facts.Length + 1, info.At, [], promised, view, info.At, info.At, info.At, info.At);
+        var pace = hurries ? DiskPace.Hurried : DiskPace.Throttled;
+        try
         {
-            file.Begin(all: false);
-            file.Finish(Head(id, view.Cluster, edit.Apply(path, backup, file), new LogBase(
-                info.At, facts.Length, facts.Length + 1, info.At, [], promised, view,
-                info.At, info.At, info.At, info.At)), hurries);
+            using var source = CheckpointFile.Open(path);
+            using var copy = CheckpointBuilder.Create(store);
+            copy.Finish(new CheckpointHead(id, view.Cluster, edit.Copy(source, backup, copy, pace), from));
+            copy.Sync(pace);
+        }
+        catch (FormatException e)
+        {
+            throw new BadBackupException($"{path} is damaged: {e.OneLine()}", e);
         }
 
         var writer = Guid.NewGuid().ToString();
@@ -324,7 +338,4 @@ internal static class Backup
         using (var count = new JournalCount(JournalCount.PathOf(journal))) count.Write(id, facts.Length);
         DurableFiles.Write(Path.Combine(directory, Identity.FileName), new Identity(member, view.Cluster).Text);
     }
-
-    private static CheckpointHead Head(string replica, Guid cluster, StateTotals totals, LogBase from) => new(
-        replica, cluster, totals, from);
 }

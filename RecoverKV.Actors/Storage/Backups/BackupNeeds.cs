@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.State;
 
@@ -6,7 +5,7 @@ namespace RecoverKV.Actors.Storage;
 
 /// <summary>What a node needs for the data of a backup, in bytes.</summary>
 /// <param name="Memory">What counts against <c>quota.memory</c>.</param>
-/// <param name="Disk">The checkpoint, the space for the next one, and a full journal.</param>
+/// <param name="Disk">The checkpoint, the next one, one that is still being read, and a full journal.</param>
 internal readonly record struct BackupNeeds(long Memory, long Disk)
 {
     // checkpoint.bytes, log.keep, log-memory, the write-ahead log and the reserve, by default.
@@ -17,10 +16,9 @@ internal readonly record struct BackupNeeds(long Memory, long Disk)
 
     public static BackupNeeds Of(string path, BackupInfo info)
     {
-        using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+        using var file = CheckpointFile.Open(path);
         var keyBytes = 0L;
-        CheckpointRows.ForEachKey(
-            connection, (key, value, fields, _) => keyBytes += KeyTable.BytesOf(key, value, fields));
+        file.ForEachKey((key, value, fields) => keyBytes += KeyTable.BytesOf(key, value, fields));
         return Of(path, info, keyBytes);
     }
 
@@ -28,10 +26,10 @@ internal readonly record struct BackupNeeds(long Memory, long Disk)
     public static (BackupInfo Info, BackupNeeds Needs) Verify(string path)
     {
         var keyBytes = 0L;
-        var info = Backup.Verify(path, (key, value, fields, _) => keyBytes += KeyTable.BytesOf(key, value, fields));
+        var info = Backup.Verify(path, (key, value, fields) => keyBytes += KeyTable.BytesOf(key, value, fields));
         return (info, Of(path, info, keyBytes));
     }
 
     private static BackupNeeds Of(string path, BackupInfo info, long keyBytes) =>
-        new(keyBytes + info.Totals.Leases * LeaseTable.BytesOfLease, 3 * new FileInfo(path).Length + Journal);
+        new(keyBytes + info.Totals.Leases * LeaseTable.BytesOfLease, 4 * new FileInfo(path).Length + Journal);
 }

@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
@@ -12,42 +11,40 @@ namespace RecoverKV.Actors.Storage;
 /// For example, <c>job/a</c> and <c>job/b</c> were created at revisions 7 and 9, and the new cluster starts at revision
 /// 1,000. They are now created at 999 and 1,000, and the lock is free once both have expired.
 /// </remarks>
-/// <param name="source">The backup.</param>
-/// <param name="start">Where the new cluster starts. The new numbers count down from there.</param>
-internal sealed class EndedLeases(SqliteConnection source, BackupInfo start)
+internal sealed class EndedLeases
 {
-    private const int PartBytes = 1024 * 1024;
+    private readonly BackupInfo _start;
+    private readonly Dictionary<long, long> _ids;
+    private readonly long[] _creations;
 
-    /// <summary>Passes on the changes, and returns what they add to the digest.</summary>
-    public ulong Write(Action<StatePart> write)
+    /// <param name="source">The backup.</param>
+    /// <param name="start">Where the new cluster starts. The new numbers count down from there.</param>
+    public EndedLeases(CheckpointFile source, BackupInfo start)
     {
-        var old = CheckpointRows.Leases(source).ToList();
-        var ids = NewIds(old);
-        var leases = old.ConvertAll(lease => lease with { Id = ids[lease.Id], Granted = start.At.Value });
-        write(new StatePart { EndedLeases = [.. ids.Keys], Leases = leases });
-        var digest = new StatePart { Leases = leases }.ComputeDigest() - new StatePart { Leases = old }.ComputeDigest();
+        var old = source.Leases().ToList();
+        (_start, _ids, _creations) = (start, NewIds(old, start.At.Value), Creations(source));
+        Leases = old.Select(lease => lease with { Id = _ids[lease.Id], Granted = start.At.Value }).OrderBy(l => l.Id);
+    }
 
-        var (creations, part, bytes) = (Creations(), new StatePart(), 0);
-        CheckpointRows.ForEachKey(source, (key, value, fields, oldDigest) =>
-        {
-            if (fields.Lease == 0) return;
-            var later = creations.Length - 1 - Array.BinarySearch(creations, fields.Created);
-            var revision = start.Totals.Revision - later;
-            fields = new RecordFields(start.At.Value - later, revision, revision, 1, ids[fields.Lease]);
-            digest += KeySpace.DigestOf(key, value, fields) - oldDigest;
-            part.Keys.Add(new KeyRecord(key.ToArray(), value.ToArray(), fields));
-            if ((bytes += key.Length + value.Length + RecordFields.MaxBytes) < PartBytes) return;
-            write(part);
-            (part, bytes) = (new StatePart(), 0);
-        });
-        write(part);
-        return digest;
+    /// <summary>The new leases, in id order.</summary>
+    public IEnumerable<LeaseRecord> Leases { get; }
+
+    /// <summary>The new fields of a key.</summary>
+    /// <exception cref="FormatException">Its lease does not exist.</exception>
+    public RecordFields Rewrite(RecordFields fields)
+    {
+        if (fields.Lease == 0) return fields;
+        var later = _creations.Length - 1 - Array.BinarySearch(_creations, fields.Created);
+        var revision = _start.Totals.Revision - later;
+        return _ids.TryGetValue(fields.Lease, out var lease)
+            ? new RecordFields(_start.At.Value - later, revision, revision, 1, lease)
+            : throw new FormatException($"a key refers to lease {fields.Lease}, which does not exist");
     }
 
     // The sign marks the lease of a key with a TTL. Later leases take their ids from later uids.
-    private Dictionary<long, long> NewIds(List<LeaseRecord> leases)
+    private static Dictionary<long, long> NewIds(List<LeaseRecord> leases, long next)
     {
-        var (ids, next) = (leases.ToDictionary(lease => lease.Id, _ => 0L), start.At.Value);
+        var ids = leases.ToDictionary(lease => lease.Id, _ => 0L);
         foreach (var id in leases.Select(lease => lease.Id))
         {
             do ids[id] = Math.Sign(id) * next--;
@@ -57,10 +54,10 @@ internal sealed class EndedLeases(SqliteConnection source, BackupInfo start)
         return ids;
     }
 
-    private long[] Creations()
+    private static long[] Creations(CheckpointFile source)
     {
         HashSet<long> revisions = [];
-        CheckpointRows.ForEachKey(source, (_, _, fields, _) =>
+        source.ForEachKey((_, _, fields) =>
         {
             if (fields.Lease != 0) revisions.Add(fields.Created);
         });

@@ -1,6 +1,6 @@
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Tells a database of etcd, which is a bbolt file, from a backup, which is an SQLite file.</summary>
+/// <summary>Tells a database of etcd, which is a bbolt file, from a backup, which begins as an SQLite file.</summary>
 internal static class EtcdDatabase
 {
     /// <summary>How much of a file <see cref="Begins"/> looks at.</summary>

@@ -1,5 +1,6 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -16,36 +17,30 @@ internal readonly record struct RestoreEdit(long Bump, bool KeepsLeases = false,
     public BackupInfo StartOf(BackupInfo backup) =>
         backup.Bumped(EndsLeasesOf(backup) ? Math.Max(Bump, backup.Totals.Keys + backup.Totals.Leases) : Bump);
 
-    /// <summary>Changes a copy of a verified backup, within a checkpoint, and returns its new totals.</summary>
-    public StateTotals Apply(string path, BackupInfo backup, CheckpointFile copy)
+    /// <summary>Copies the records of a verified backup with these changes, and returns their new totals.</summary>
+    /// <exception cref="FormatException">The backup has changed since it was verified.</exception>
+    public StateTotals Copy(CheckpointFile source, BackupInfo backup, CheckpointBuilder copy, DiskPace pace)
     {
         var start = StartOf(backup);
-        var totals = start.Totals;
-        using var source = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        if (EndsLeasesOf(backup))
-            totals = totals with { Digest = totals.Digest + new EndedLeases(source, start).Write(Write) };
-        if (Users?.After(backup.At) is { } users)
+        var (totals, users) = (start.Totals, Users?.After(backup.At));
+        var ended = EndsLeasesOf(backup) ? new EndedLeases(source, start) : null;
+        source.ForEachKey((key, value, fields) =>
         {
-            // A session belongs to the id of a user, which may now be another one's.
-            var old = CheckpointRows.Access(source).ToList();
-            Write(new StatePart
-            {
-                EndedAccess = old.ConvertAll(record => record.Id),
-                Access = [.. users.Records.Values],
-                Ended = [.. CheckpointRows.Sessions(source).Select(session => session.Id)],
-            });
-            var digest = old.Aggregate(totals.Digest + users.Digest, (sum, record) => sum - record.Digest);
-            totals = totals with { Digest = digest, Access = users.Records.Count, Sessions = 0, SessionBytes = 0 };
+            copy.Add(key, value, ended?.Rewrite(fields) ?? fields);
+            copy.WriteBack(pace);
+        });
+        copy.Add(new StatePart { Leases = [.. ended?.Leases ?? source.Leases()] });
+        foreach (var row in totals.Changes == 0 ? [] : source.History(totals.FirstChange))
+        {
+            copy.Add(new StatePart { History = [row.Cut(Math.Max(row.First, totals.FirstChange), long.MaxValue)] });
+            copy.WriteBack(pace);
         }
 
-        Write(new StatePart());
-        return totals;
-
-        void Write(StatePart part)
-        {
-            part.HistoryFrom = start.Totals.FirstChange;
-            copy.Write(part);
-        }
+        // The sessions of an older backup are left out. Each belongs to the id of a user, which may now be another's.
+        copy.Add(new StatePart { Access = [.. users?.Records.Values ?? source.Access()] });
+        var found = copy.EndRecords();
+        totals = start.WithoutSessions.Totals;
+        return ended is null && users is null ? totals : totals with { Digest = found.Digest, Access = found.Access };
     }
 
     private bool EndsLeasesOf(BackupInfo backup) => Bump > 0 && !KeepsLeases && backup.Totals.Leases > 0;

@@ -10,6 +10,9 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Checkpoints.Sqlite;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -58,10 +61,23 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     private LoadedCheckpoint LoadNow()
     {
         var begun = Stopwatch.GetTimestamp();
-        if (JournalFile.WrongHeader(Store) is { } wrong) throw new FormatException(wrong);
+        SqliteCheckpoint.MakeRoom(Store);
+        using var file = CheckpointFile.TryOpen(Store);
         var state = NewState();
-        var head = CheckpointReader.Load(Store, state, leavesLog: true, Loaded);
-        return new LoadedCheckpoint(head, state, Stopwatch.GetElapsedTime(begun));
+        file?.Load(state, Loaded);
+        // The journal is truncated next, and the checkpoint's writer may have crashed before its last sync.
+        if (file is PartFile)
+        {
+            CheckpointName.Sync(Store);
+        }
+        else if (ReadOnlyDatabase.LogLength(Store) > 0)
+        {
+            using var log = UnlockedFile.Open(Store + "-wal", FileAccess.ReadWrite);
+            FileSync.Flush(log, Store + "-wal");
+            DurableFiles.FlushDirectory(Path.GetDirectoryName(Store)!);
+        }
+
+        return new LoadedCheckpoint(file?.Head, state, Stopwatch.GetElapsedTime(begun));
     }
 }
 
@@ -154,9 +170,9 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
         var path = _setup.Store + CheckpointFile.Incoming;
         try
         {
-            return CheckpointReader.Progress(path);
+            return IncomingCheckpoint.Progress(path);
         }
-        catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException or IOException)
+        catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
             _log.Write(LogEvents.CheckpointUnusable, $"{path} cannot be used: {e.OneLine()}", ("path", path));
             return null;
@@ -176,7 +192,8 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
                 ? throw new FormatException($"it belongs to {head.Replica}")
                 : loaded;
         }
-        catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException or SyncFailedException)
+        catch (Exception e) when (JournalFile.IsPassing(e)
+            || e is OutOfMemoryException or SyncFailedException or UnauthorizedAccessException)
         {
             throw new NodeFailedException(
                 $"{_setup.Store} cannot be read: {JournalFile.InWords(e, CheckpointFile.Name)}", e);

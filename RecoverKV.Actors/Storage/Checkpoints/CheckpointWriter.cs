@@ -1,12 +1,10 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Akka.Event;
-using Microsoft.Data.Sqlite;
-using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.Scan;
 
 namespace RecoverKV.Actors.Storage;
@@ -23,46 +21,30 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     private static readonly TimeSpan HistoryPatience = TimeSpan.FromSeconds(5);
 
-    private readonly string _path, _replica;
+    private readonly string _path;
+    private readonly OpenCheckpoints _open;
     private readonly CheckpointSetup? _setup;
-    private CheckpointFile? _file;
+    private CheckpointBuilder? _draft;
+    private PartFile? _offered;
     private IncomingCheckpoint? _incoming;
+    private DiskScan? _pass;
 
-    // SQLite locks the checkpoint against other processes only while a connection is open. This one keeps it locked
-    // when _file is closed or is a new file.
-    private SqliteConnection? _lock;
+    /// <summary>Begin a checkpoint, in place of any that is in progress.</summary>
+    public sealed record Begin;
 
-    // Writing has found damage in the file, or a sync has failed. The next checkpoint goes to a new file.
-    private bool _isDamaged;
-    private bool _isAnew;
-
-    /// <summary>
-    /// Lock the file, copy what remains in its write-ahead log, and release the log's space. Not sent while a
-    /// checkpoint is written. There is no response: after a failure, the next checkpoint tries again.
-    /// </summary>
-    public sealed class MoveLog
-    {
-        /// <summary>The single instance.</summary>
-        public static readonly MoveLog Instance = new();
-    }
-
-    /// <summary>Begin a checkpoint.</summary>
-    /// <param name="After">The uid of the existing checkpoint (0 if there is none), to which only the changes are
-    /// written. Null for a full checkpoint.</param>
-    /// <param name="IsAnew">Write to a new file, because the existing one is damaged.</param>
-    /// <param name="Shrinks">Write to a new file, to release disk space.</param>
-    /// <param name="Replaces">Roll back the checkpoint in progress first.</param>
-    public sealed record Begin(Uid? After, bool IsAnew = false, bool Shrinks = false, bool Replaces = false);
-
-    /// <summary>Write a part. If it is throttled, pause before requesting the next one.</summary>
-    public sealed record Write(StatePart Part, bool IsThrottled = false);
+    /// <summary>Write a part of a capture. If it is throttled, pause before requesting the next one.</summary>
+    public sealed record Write(StatePart Part, DiskPace Pace = DiskPace.Steady);
 
     /// <summary>
-    /// Commit the checkpoint. <c>Hurries</c> means that the next one follows soon: the syncs are not throttled, and the
-    /// write-ahead log keeps its length until then or until <see cref="MoveLog"/>. The commit first waits a while for
-    /// <c>History</c>, without which a restart would lose the history files.
+    /// Complete the checkpoint, sync it and give it its name. With <c>Offers</c>, readers may open it before the sync,
+    /// which <see cref="Offered"/> reports. The renaming first waits a while for <c>History</c>, without which a
+    /// restart would lose the history files.
     /// </summary>
-    public sealed record Finish(CheckpointHead Head, bool Hurries = false, Task? History = null);
+    public sealed record Finish(
+        CheckpointHead Head, DiskPace Pace = DiskPace.Steady, bool Offers = false, Task? History = null);
+
+    /// <summary>The checkpoint can be read, but is not durable yet.</summary>
+    public sealed record Offered;
 
     /// <summary>Asks for the next part.</summary>
     public sealed class More
@@ -76,10 +58,7 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// <param name="Bytes">The size of the file.</param>
     public sealed record Done(CheckpointHead Head, long Bytes);
 
-    /// <summary>
-    /// The checkpoint may not be durable, in which case the previous one still is. The next checkpoint must be a full
-    /// one.
-    /// </summary>
+    /// <summary>The checkpoint may not be durable, in which case the previous one still is.</summary>
     public sealed record Failed(Exception Cause);
 
     /// <summary>
@@ -106,176 +85,133 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// <summary>Replace the checkpoint with the incoming file.</summary>
     public sealed record Install(CheckpointHead Head);
 
-    /// <summary>
-    /// The checkpoint was replaced, or on a failure is unchanged. The writer ignores all further commands.
+    /// <summary>The checkpoint was replaced; after a failure it may be either. The writer ignores all further commands.
     /// </summary>
     public sealed record Installed(Exception? Failure);
 
-    /// <summary>Run the next step of a pass, which thus never overlaps a commit or the replacement of the file. The
-    /// replica gets any <see cref="DiskScan.Damage"/>. The response is <see cref="Scanned"/> or a failure.</summary>
+    /// <summary>Run the next step of a pass, which thus never overlaps the replacement of the file. The replica
+    /// gets any <see cref="DiskScan.Damage"/>. The response is <see cref="Scanned"/> or a failure.</summary>
     public sealed record Scan(DiskScan Pass);
 
     /// <summary>The step has run. <c>IsIntact</c> means that the pass is complete and has found nothing.</summary>
     public sealed record Scanned(bool HasMore, bool IsIntact, TimeSpan Took);
 
-    /// <summary>Creates the writer of the named replica's checkpoint file. The setup, if any, gets a received state for
-    /// the replica's next start.</summary>
-    public CheckpointWriter(string path, string replica, CheckpointSetup? setup = null)
+    /// <summary>Creates the writer of a checkpoint file. The setup, if any, gets a received state for the replica's
+    /// next start.</summary>
+    public CheckpointWriter(string path, OpenCheckpoints open, CheckpointSetup? setup = null)
     {
-        (_path, _replica, _setup) = (path, replica, setup);
-        Receive<MoveLog>(_ => MoveLogAndLock());
+        (_path, _open, _setup) = (path, open, setup);
         Receive<Scan>(scan => Sender.Tell(Step(scan.Pass)));
-        Receive<Begin>(begin => Work(() =>
+        Receive<Begin>(_ => Work(() =>
         {
-            _isDamaged |= begin.IsAnew;
-            if (begin.Replaces)
-            {
-                Abandon();
-                Lock();
-            }
-
-            if (_isDamaged && begin.After is not null) throw new IOException($"{_path} must be rewritten");
-            if (begin.After is { } last) CheckIs(last);
-            else if (_isDamaged || begin.Shrinks) BeginAnew();
-            _file ??= CheckpointFile.Open(_path);
-            _file.Begin(all: begin.After is null);
+            Abandon();
+            _draft = CheckpointBuilder.Create(DraftPath);
+            return More.Instance;
         }));
-        Receive<Write>(write => Work(() => _file?.Write(write.Part), write.IsThrottled));
-        Receive<Finish>(finish =>
-        {
-            var bytes = 0L;
-            var isDone = Tried(() =>
-            {
-                if (finish.History is { } history) Task.WaitAny([history], HistoryPatience);
-                _file!.Finish(finish.Head, finish.Hurries);
-                if (_isAnew)
-                {
-                    Replace(AnewPath);
-                    Lock();
-                }
-
-                CheckIs(finish.Head.Base.Applied);
-                bytes = new FileInfo(_path).Length;
-            });
-            if (isDone) Context.Parent.Tell(new Done(finish.Head, bytes));
-        });
+        Receive<Write>(write => Work(() => _draft is { } draft ? Add(draft, write) : null));
+        Receive<Finish>(finish => Work(() => _draft is { } draft ? Complete(draft, finish) : null));
         Receive<Take>(take =>
             Context.Parent.Tell(new Taken(Attempt(() => Keep(take), DropIncoming), _incoming?.Bytes ?? 0)));
         Receive<Unload>(_ => _incoming?.Unload());
         Receive<Drop>(_ => Quietly(DropIncoming));
         Receive<Install>(install =>
         {
-            Context.Parent.Tell(new Installed(Attempt(() => PutInPlace(install.Head), Close)));
+            Context.Parent.Tell(new Installed(Attempt(() => PutInPlace(install.Head), DropIncoming)));
             Become(() => ReceiveAny(_ => { }));
         });
     }
 
     private string IncomingPath => _path + CheckpointFile.Incoming;
 
-    private string AnewPath => _path + CheckpointFile.Anew;
+    private string DraftPath => _path + CheckpointFile.Anew;
 
-    private void MoveLogAndLock()
+    /// <inheritdoc/>
+    protected override void PreStart() => Quietly(() =>
     {
-        if (!_isDamaged && File.Exists(_path) && CheckpointWal.LengthOf(_path) > 0
-            && Attempt(() => (_file ??= CheckpointFile.Open(_path)).Sync(), Abandon) is { } failure)
+        // The others are what an interrupted 0.7.0 may have left.
+        foreach (var suffix in new[] { CheckpointFile.Anew, ".new", ".anew.new", ".incoming.new", ".outgoing" })
+            CheckpointFile.Delete(_path + suffix);
+    });
+
+    /// <inheritdoc/>
+    protected override void PostStop()
+    {
+        _draft?.Dispose();
+        _incoming?.Dispose();
+        _pass?.CloseCheckpoint();
+        _open.Dispose();
+    }
+
+    private static More Add(CheckpointBuilder draft, Write write)
+    {
+        var begun = Stopwatch.GetTimestamp();
+        draft.AddCaptured(write.Part);
+        var took = Stopwatch.GetElapsedTime(begun);
+        draft.WriteBack(write.Pace);
+        if (write.Pace == DiskPace.Throttled) AppendedFile.Throttle(PauseFactor * took);
+        return More.Instance;
+    }
+
+    private Done Complete(CheckpointBuilder draft, Finish finish)
+    {
+        draft.Finish(finish.Head);
+        if (finish.Offers)
         {
-            _isDamaged = NeedsNewFile(failure);
-            Context.GetLogger().Write(
-                LogEvents.WalCopyFailed, $"Cannot copy the write-ahead log into {_path}: {failure.OneLine()}",
-                ("path", _path));
+            _offered = _open.Offer(DraftPath);
+            Context.Parent.Tell(new Offered());
         }
 
-        Lock();
+        draft.Sync(finish.Pace);
+        draft.Dispose();
+        if (finish.History is { } history) Task.WaitAny([history], HistoryPatience);
+        Replace(DraftPath);
+        _draft = null;
+        return new Done(finish.Head, draft.Length);
+    }
+
+    private void Replace(string by)
+    {
+        _pass?.CloseCheckpoint();
+        _open.Replace(() => CheckpointName.Give(by, _path), _offered);
+        _offered = null;
+        CheckpointName.Sync(_path);
+    }
+
+    private void Abandon()
+    {
+        _draft?.Dispose();
+        if (_offered is { } offered) _open.Withdraw(offered);
+        (_draft, _offered) = (null, null);
+        CheckpointFile.Delete(DraftPath);
     }
 
     private object Step(DiskScan pass)
     {
         var (begun, hasMore) = (Stopwatch.GetTimestamp(), false);
-        // A pass cannot check the frames of a write-ahead log.
-        if (!pass.HasBegun && _file is not { IsInTransaction: true }) MoveLogAndLock();
-        if (!_isDamaged && Attempt(() => hasMore = pass.Step(), static () => { }) is { } failure)
+        if (Attempt(() => hasMore = pass.Step(), pass.CloseCheckpoint) is { } failure)
             return new Status.Failure(failure);
-        var damage = _isDamaged ? new DiskScan.Damage(_path, new IOException("a write to it has failed")) : pass.Found;
-        if (damage is not null) Context.Parent.Tell(damage);
-        return new Scanned(hasMore, IsIntact: !hasMore && damage is null, Stopwatch.GetElapsedTime(begun));
-    }
-
-    // The file may have been deleted or replaced. An incremental checkpoint would then be incomplete, and truncating
-    // the journal would lose data.
-    private void CheckIs(Uid uid)
-    {
-        var head = File.Exists(_path) ? CheckpointReader.Head(_path) : null;
-        if (head is null ? uid > Uid.Zero : head.Replica != _replica || head.Base.Applied != uid)
-            throw new FormatException($"{_path} was deleted or replaced while the node was running");
-    }
-
-    // The old file stays until the new one is complete and durable.
-    private void BeginAnew()
-    {
-        CloseFile();
-        Lock();
-        CheckpointFile.Delete(AnewPath);
-        (_file, _isAnew) = (CheckpointFile.Open(AnewPath), true);
+        _pass = hasMore ? pass : null;
+        if (pass.Found is { } damage) Context.Parent.Tell(damage);
+        return new Scanned(hasMore, IsIntact: !hasMore && pass.Found is null, Stopwatch.GetElapsedTime(begun));
     }
 
     private void Keep(Take take)
     {
         if (take.IsFirst) DropIncoming();
-        _incoming ??= new IncomingCheckpoint(IncomingPath, take.IsFirst ? _setup?.NewState() : null);
+        _incoming ??= take.IsFirst
+            ? new IncomingCheckpoint(CheckpointBuilder.Create(IncomingPath, take.At), _setup?.NewState())
+            : new IncomingCheckpoint(CheckpointBuilder.Resume(IncomingPath), null);
         _incoming.Add(take);
     }
 
     private void PutInPlace(CheckpointHead head)
     {
-        var incoming = _incoming ??= new IncomingCheckpoint(IncomingPath, null);
+        Abandon();
+        var incoming = _incoming ?? throw new FileNotFoundException($"{IncomingPath} was deleted");
         incoming.Finish(head);
+        incoming.Dispose();
         Replace(IncomingPath);
         if (incoming.State is { } state) _setup?.Offer(head, state);
-    }
-
-    // After closing, neither file may have a write-ahead log. The log of a damaged or deleted file does not matter.
-    private void Replace(string by)
-    {
-        Close();
-        var isOfNoUse = _isDamaged || !File.Exists(_path);
-        foreach (var file in isOfNoUse ? new[] { by } : [_path, by])
-            if (CheckpointWal.LengthOf(file) > 0) throw new IOException($"{file}-wal is still in use");
-        foreach (var file in JournalFile.Files(_path).Where(f => f != _path)) File.Delete(file);
-        DurableFiles.Move(by, _path);
-        _isDamaged = false;
-    }
-
-    private void Lock() => Quietly(() =>
-    {
-        if (_lock is not null || _file is not null && !_isAnew || !File.Exists(_path)) return;
-        var connection = CheckpointReader.Connect(_path, SqliteOpenMode.ReadWrite);
-        try
-        {
-            // The first read takes the lock.
-            JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master");
-            _lock = connection;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
-    });
-
-    // Closes both connections, because closing any descriptor of a file releases all of the process's locks on it.
-    private void CloseFile()
-    {
-        var (held, file) = (_lock, _file);
-        (_lock, _file, _isAnew) = (null, null, false);
-        held?.Dispose();
-        file?.Dispose();
-    }
-
-    private void Close()
-    {
-        CloseFile();
-        _incoming?.Dispose();
-        _incoming = null;
     }
 
     private void DropIncoming()
@@ -285,6 +221,19 @@ internal sealed class CheckpointWriter : ReceiveActor
         CheckpointFile.Delete(IncomingPath);
     }
 
+    // Tells the replica the result of a step, if it has one, or its failure.
+    private void Work(Func<object?> step)
+    {
+        object? result = null;
+        if (Attempt(() => result = step(), Abandon) is { } failure)
+        {
+            if (DurableFiles.IsFull(failure)) _open.GiveWay(0);
+            result = new Failed(failure);
+        }
+
+        if (result is not null) Context.Parent.Tell(result);
+    }
+
     // For best-effort steps, whose failure needs no report.
     private static void Quietly(Action action)
     {
@@ -292,7 +241,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         {
             action();
         }
-        catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // A later command runs into the same fault and reports it.
         }
@@ -312,47 +261,5 @@ internal sealed class CheckpointWriter : ReceiveActor
             Quietly(whenFailed);
             return e;
         }
-    }
-
-    /// <inheritdoc/>
-    protected override void PreStart() => Quietly(() =>
-    {
-        CheckpointFile.DeleteUnfinished(_path);
-        CheckpointFile.Delete(AnewPath);
-        CheckpointFile.DeleteUnfinished(IncomingPath);
-        CheckpointFile.Delete(_path + CheckpointFile.Outgoing);
-    });
-
-    /// <inheritdoc/>
-    protected override void PostStop() => Close();
-
-    private void Work(Action action, bool isThrottled = false)
-    {
-        var begun = Stopwatch.GetTimestamp();
-        // Parts that arrive after a failure are ignored.
-        if (!Tried(action) || _file is null) return;
-        if (isThrottled) PacedSync.Throttle(PauseFactor * Stopwatch.GetElapsedTime(begun));
-        Context.Parent.Tell(More.Instance);
-    }
-
-    private bool Tried(Action action)
-    {
-        if (Attempt(action, Abandon) is not { } failure) return true;
-        _isDamaged |= NeedsNewFile(failure);
-        Context.Parent.Tell(new Failed(failure));
-        // Another attempt to take a lock that another process holds would only wait again.
-        if (failure is not SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_BUSY }) Lock();
-        return false;
-    }
-
-    // After a failed sync, it is unknown which pages of the file are on the disk.
-    private static bool NeedsNewFile(Exception failure) =>
-        JournalFile.IsOfTheDisk(failure) || JournalFile.IsIoError(failure);
-
-    // Closing rolls back the transaction, even if it fails.
-    private void Abandon()
-    {
-        CloseFile();
-        CheckpointFile.Delete(AnewPath);
     }
 }

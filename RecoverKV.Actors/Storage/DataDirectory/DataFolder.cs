@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Scan;
 
@@ -36,6 +37,7 @@ internal sealed class DataFolder : IDisposable
         _node = node;
         _lock = taken;
         (_check, _retirement) = (new DirectoryCheck(path, node), new Retirement(path));
+        Checkpoints = new OpenCheckpoints(Store, TimeProvider.System);
     }
 
     /// <summary>The full path of the data directory.</summary>
@@ -46,6 +48,9 @@ internal sealed class DataFolder : IDisposable
 
     /// <summary>Full path of the checkpoint; there may be none.</summary>
     public string Store => In(CheckpointFile.Name);
+
+    /// <summary>The checkpoints that are being read.</summary>
+    public OpenCheckpoints Checkpoints { get; }
 
     /// <summary>The replica that owns the directory.</summary>
     public MemberId Member { get; private set; }
@@ -147,6 +152,7 @@ internal sealed class DataFolder : IDisposable
             try
             {
                 var folder = new DataFolder(path, node, taken);
+                CheckpointName.Recover(folder.Store);
                 folder._retirement.Finish();
                 try
                 {
@@ -249,7 +255,7 @@ internal sealed class DataFolder : IDisposable
     /// <see cref="Use"/>.</summary>
     internal string? RepairIdentity()
     {
-        using (var file = File.OpenHandle(IdentityFile)) RawFile.Uncache((int)file.DangerousGetHandle(), 0, 0);
+        RawFile.Uncache(IdentityFile);
         if (Identity.Parse(File.ReadAllText(IdentityFile)) == Owner) return null;
         DurableFiles.Write(IdentityFile, Owner.Text);
         return IdentityFile;
@@ -261,6 +267,7 @@ internal sealed class DataFolder : IDisposable
         lock (_using) _isClosed = true;
         Task.WaitAny(HistoryWork);
         JournalFile.Close(Journal);
+        Checkpoints.Dispose();
         _lock.Dispose();
     }
 

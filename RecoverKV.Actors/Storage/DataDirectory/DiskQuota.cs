@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Common;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Actors.Storage.DataDirectory;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.HistoryFiles;
@@ -30,6 +31,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     /// <summary>The node's history files, which count as free space.</summary>
     public HistoryDisk? History { get; init; }
+
+    /// <summary>The replaced checkpoints that are still being read count as free space too.</summary>
+    public OpenCheckpoints? Checkpoints { get; init; }
 
     /// <summary>What the quota left for this replica's history files at the last check.</summary>
     public long MaxHistoryBytes { get; private set; } = quota / 2 ?? long.MaxValue;
@@ -69,8 +73,13 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var (volume, limit) = (new Volume(directory), share ?? quota ?? long.MaxValue);
         var reserve = ReserveOf(Math.Min(limit, volume.TotalSize));
         var ((used, quarantined), before) = (Used(), ForCheckpoint(most));
+        // Replaced checkpoints get what the quota leaves, and half of what the volume does.
+        Checkpoints?.GiveWay(Math.Min(
+            limit - used - before - 2 * reserve,
+            (volume.AvailableFreeSpace + Checkpoints.ReplacedBytes - Sharers * (3 * reserve + before)) / 2));
         if (Shared is null) History?.GiveWay(Sharers * (3 * reserve + before));
         var shared = Shared?.Claim(used, () => ForCheckpoint(most) + ForJournal(), most);
+        if (volume.AvailableFreeSpace < shared?.Floor) Checkpoints?.GiveWay(0);
         var free = share is null ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         // What a checkpoint writes or releases between the measurements must not count twice.
         var needed = reserve + Math.Min(before, ForCheckpoint(most));
@@ -79,8 +88,9 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var (left, name) = share is null
             ? (limit - used, "recoverkv.quota.disk")
             : (limit - used + quarantined, "the key space's share");
-        // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
-        var available = Math.Min(left, (free + (shared?.Kept ?? 0) + (History?.Bytes ?? 0)) / Sharers) - needed;
+        // New data is stored three times: in two checkpoints and the journal.
+        var reclaimable = (shared?.Kept ?? 0) + (History?.Bytes ?? 0) + (Checkpoints?.ReplacedBytes ?? 0);
+        var available = Math.Min(left, (free + reclaimable) / Sharers) - needed;
         if (share is null) MaxHistoryBytes = Math.Max(0, left - needed) / 2;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
         var floor = Math.Max(Sharers * needed, shared?.Floor ?? 0);
@@ -154,16 +164,17 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
             _preallocatedAt = log.Length;
     }
 
-    // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
+    // The next checkpoint is written beside the current one. If it is larger, so is the space for the one after it.
     private long ForCheckpoint(long most)
     {
-        var file = new FileInfo(Path.Combine(directory, CheckpointFile.Name));
-        return Math.Max(0, most - CheckpointWal.LengthOf(file.FullName))
-            + Math.Max(0, most - (file.Exists ? file.Length : 0));
+        var path = Path.Combine(directory, CheckpointFile.Name);
+        return Lacks(path + CheckpointFile.Anew) + Lacks(path);
+
+        long Lacks(string name) => Math.Max(0, most - (new FileInfo(name) is { Exists: true } file ? file.Length : 0));
     }
 
     // The smallest write can make SQLite copy the whole write-ahead log into the journal, and the log keeps its length.
-    private long ForJournal() => CheckpointWal.LengthOf(Path.Combine(directory, JournalFile.Name));
+    private long ForJournal() => ReadOnlyDatabase.LogLength(Path.Combine(directory, JournalFile.Name));
 
     // Includes retired and quarantined files.
     private (long All, long Quarantined) Used()

@@ -18,7 +18,4 @@ internal interface ISharedVolume
     /// <param name="forCheckpoint">Measures what they may grow by without new data, on any thread.</param>
     /// <param name="fileBytes">The estimated maximum size of its checkpoint file.</param>
     VolumeShare? Claim(long used, Func<long> forCheckpoint, long fileBytes = 0);
-
-    /// <summary>Whether so many more bytes would put kept data at risk. History files make way for them.</summary>
-    bool WouldEvict(long bytes);
 }

@@ -46,10 +46,9 @@ internal static class LostIdentity
 
     private static Guid ClusterIn(string store, string id)
     {
-        if (!File.Exists(store) || JournalFile.WrongHeader(store) is not null) return Guid.Empty;
         try
         {
-            return CheckpointReader.Head(store) is { } head && head.Replica == id ? head.Cluster : Guid.Empty;
+            return CheckpointFile.HeadOf(store) is { } head && head.Replica == id ? head.Cluster : Guid.Empty;
         }
         catch (Exception e) when (RescueJournal.IsUnreadable(e))
         {

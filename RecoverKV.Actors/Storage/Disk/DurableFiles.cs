@@ -27,12 +27,17 @@ internal static class DurableFiles
         && (OperatingSystem.IsWindows() ? e.HResult is DiskFull or HandleDiskFull
             : e.HResult == NoSpace || e.HResult == (OperatingSystem.IsMacOS() ? QuotaOfMac : Quota));
 
+    /// <summary>Whether a read failed because of a bad sector or a damaged file system.</summary>
+    public static bool IsUnreadable(Exception e) => e is IOException and not SyncFailedException
+        && (e.HResult is IoError or CrcError || OperatingSystem.IsLinux() && e.HResult is BadMessage or Unclean);
+
     /// <summary>Whether opening a file failed because it is locked exclusively.</summary>
     public static bool IsHeld(IOException e) =>
         OperatingSystem.IsWindows() ? e.HResult == SharingViolation : e.HResult is WouldBlock or WouldBlockOfMac;
 
     private const int WouldBlock = 11, WouldBlockOfMac = 35, SharingViolation = unchecked((int)0x80070020);
     private const int NoSpace = 28, Quota = 122, QuotaOfMac = 69, Denied = unchecked((int)0x80070005);
+    private const int IoError = 5, BadMessage = 74, Unclean = 117, CrcError = unchecked((int)0x80070017);
     private const int DiskFull = unchecked((int)0x80070070), HandleDiskFull = unchecked((int)0x80070027);
 
     /// <summary>Renames or deletes files. Windows refuses that while one is open, so a read that is still in flight, or

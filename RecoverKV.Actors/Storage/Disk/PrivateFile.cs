@@ -24,7 +24,7 @@ internal static class PrivateFile
     {
         Mode = FileMode.CreateNew,
         Access = FileAccess.ReadWrite,
-        Share = FileShare.Delete,
+        Share = FileShare.Read | FileShare.Delete,
         BufferSize = 0,
     });
 

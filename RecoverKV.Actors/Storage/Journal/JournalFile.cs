@@ -201,6 +201,7 @@ internal static class JournalFile
             SqliteReadOnly => $"{file} is read-only",
             _ => "a write to the disk failed",
         }
+        : DurableFiles.IsFull(exception) ? "the disk is full"
         : exception.Message;
 
     /// <summary>Creates an empty journal. The file gets its final name only when it is complete and durable.</summary>
@@ -312,7 +313,7 @@ internal static class JournalFile
     /// permanently.
     /// </summary>
     internal static string Unread(string path, Exception cause) =>
-        cause is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(cause)
+        cause is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(cause) || DurableFiles.IsUnreadable(cause)
             ? $"{cause.OneLine()}. {HowToStartOver(path)}"
             : cause.OneLine();
 

@@ -139,7 +139,7 @@ internal sealed class JournalTable : IDisposable
     public void RestartLog() => _log?.Restart();
 
     /// <summary>
-    /// Replaces every page of a damaged journal in one transaction. It reads only the events that a replay needs, and
+    /// Replaces every page of the journal in one transaction. It reads only the events that a replay needs, and
     /// does not depend on the structure of the rest. The file keeps its name and its other connections.
     /// </summary>
     /// <param name="path">The file.</param>
@@ -177,6 +177,7 @@ internal sealed class JournalTable : IDisposable
         }
 
         RestartLog();
+        _log?.Erase();
     }
 
     /// <summary>The number of the last event; 0 if there is none.</summary>

@@ -87,9 +87,12 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     /// </summary>
     public sealed record Truncate(string PersistenceId, long Before, long To, long Next);
 
-    /// <summary>Replace the damaged contents with the events that a durable checkpoint needs. The checkpoint must keep
-    /// no entries for peers.</summary>
+    /// <summary>Replace all contents with the events that a durable checkpoint needs, to repair or erase them. The
+    /// checkpoint must keep no entries for peers.</summary>
     public sealed record Rewrite(string PersistenceId, LogBase From);
+
+    /// <summary>The response to <see cref="Rewrite"/>.</summary>
+    public sealed record Rewritten(Exception? Failure);
 
     /// <summary>Copy the write-ahead log into the file, and begin a new one. See <see cref="WriteAheadLog.Restart"/>.
     /// </summary>
@@ -150,7 +153,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
                 Sender.Tell(new LogRestarted(_last, Stopwatch.GetElapsedTime(begun)));
                 return true;
             case Rewrite rewrite:
-                RewriteFile(rewrite);
+                Sender.Tell(new Rewritten(RewriteFile(rewrite)));
                 return true;
             case ReplayMessages request:
                 ReplayTo(request);
@@ -302,14 +305,16 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _table?.MoveLog();
     }
 
-    private void RewriteFile(Rewrite rewrite)
+    private Exception? RewriteFile(Rewrite rewrite)
     {
         var path = _setup.Path;
-        if (TryDamaged(table => table.Rewrite(path, rewrite.PersistenceId, rewrite.From, _last)) is { } failure)
+        var failure = TryDamaged(table => table.Rewrite(path, rewrite.PersistenceId, rewrite.From, _last));
+        if (failure is not null)
             _logger.Write(
                 LogEvents.JournalRewriteFailed, $"Cannot rewrite {path} (will retry): {failure.OneLine()}",
                 ("path", path));
         else _logger.Write(LogEvents.JournalRewritten, $"{path} has been rewritten", ("path", path));
+        return failure;
     }
 
     // Damage leaves the connection open, because its cache may have the only intact copy of a page.

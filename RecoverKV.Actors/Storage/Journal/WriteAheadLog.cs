@@ -113,6 +113,18 @@ internal sealed class WriteAheadLog(
         if (!_isSuspect) JournalFile.Execute(writer, Write);
     }
 
+    /// <summary>Cuts the log to nothing, because a restarted one still has its old frames. It waits a moment for
+    /// readers.</summary>
+    /// <exception cref="WalNotCopiedException">They still need the log.</exception>
+    public void Erase()
+    {
+        for (var tries = 0; Copy(writer, "TRUNCATE"); tries++)
+        {
+            if (tries == 20) throw new WalNotCopiedException("it is in use");
+            Thread.Sleep(10);
+        }
+    }
+
     /// <summary>Waits for any background copy and closes its connection.</summary>
     public void Dispose()
     {

@@ -130,9 +130,9 @@ internal sealed class RescueReading(
         if (!File.Exists(store)) return null;
         try
         {
-            var head = dropsHistory
-                ? CheckpointReader.LoadWithoutHistory(store, state, loaded)
-                : CheckpointReader.Load(store, state, loaded: loaded);
+            using var file = CheckpointFile.TryOpen(store);
+            file?.Load(state, loaded, withHistory: !dropsHistory);
+            var head = file?.Head;
             if (head is not null && _member is { } member && head.Replica != Identity.PersistenceIdOf(member))
                 throw new FormatException($"it belongs to {head.Replica}");
             return head;

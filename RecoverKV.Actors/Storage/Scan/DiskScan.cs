@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.Journal;
 
 namespace RecoverKV.Actors.Storage.Scan;
@@ -20,7 +22,7 @@ namespace RecoverKV.Actors.Storage.Scan;
 /// <param name="directory">The data directory.</param>
 /// <param name="replica">The replica's name in its journal.</param>
 /// <param name="durable">The number of an event that the journal must have reached.</param>
-/// <param name="stopped">Has the connections, if the node is stopped. Otherwise each step opens its own, so that
+/// <param name="stopped">Has the journal, if the node is stopped. Otherwise each step opens its own, so that
 /// nothing comes from SQLite's cache.</param>
 internal sealed class DiskScan(string directory, string replica, long durable, StoppedReplica? stopped = null)
 {
@@ -34,6 +36,7 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
     private readonly string _journal = Path.Combine(directory, JournalFile.Name);
     private IEnumerator<bool>? _steps;
     private string _file = "";
+    private CheckpointFile? _checkpoint;
 
     // Null once a new checkpoint has replaced the one with which the pass began.
     private PartTotals? _totals = new();
@@ -70,9 +73,18 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
         }
         catch (Exception e) when (IsDamage(e))
         {
+            CloseCheckpoint();
             Found = new Damage(_file, e is DamagedDataException known ? new FormatException(HowOf(known), e) : e);
             return false;
         }
+    }
+
+    /// <summary>The checkpoint is about to be replaced, or the pass is abandoned. A later step opens it again.
+    /// </summary>
+    public void CloseCheckpoint()
+    {
+        _checkpoint?.Dispose();
+        _checkpoint = null;
     }
 
     private string HowOf(DamagedDataException damage) =>
@@ -80,6 +92,7 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
 
     // Damage to a row's header or to the schema shows as a wrong type, a NULL or a missing column.
     private static bool IsDamage(Exception failure) => JournalFile.IsOfTheDisk(failure)
+        || DurableFiles.IsUnreadable(failure)
         || failure is FormatException or DamagedDataException or InvariantViolationException or InvalidCastException
             or InvalidOperationException
             or SqliteException { SqliteExtendedErrorCode: SqliteError or ReadFailed or BadData or BadFileSystem }
@@ -90,27 +103,25 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
     {
         if (!DataFolder.IsDeleted(_file = _store))
         {
-            for (var at = 0L; Read(_store, connection => Reread(connection, at)); at += RereadBytes) yield return true;
-            while (Read(_store, CheckPart)) yield return true;
+            while (CheckPart()) yield return true;
+            CloseCheckpoint();
         }
 
-        for (var at = 0L; Read(_journal, connection => Reread(connection, at)); at += RereadBytes) yield return true;
-        var head = DataFolder.IsDeleted(_store) ? null : Read(_store, CheckpointHead.Read);
-        var end = Read(_journal, connection => CheckEnds(connection, head));
+        for (var at = 0L; ReadJournal(connection => Reread(connection, at)); at += RereadBytes) yield return true;
+        var head = CheckpointFile.HeadOf(_file = _store);
+        var end = ReadJournal(connection => CheckEnds(connection, head));
         do yield return true;
-        while (Read(_journal, connection => CheckEvents(connection, end)));
+        while (ReadJournal(connection => CheckEvents(connection, end)));
     }
 
-    private T Read<T>(string file, Func<SqliteConnection, T> read)
+    private T ReadJournal<T>(Func<SqliteConnection, T> read)
     {
-        _file = file;
         // SQLite would delete the write-ahead log of an empty file.
-        if (new FileInfo(file).Length == 0) throw new FormatException("it is empty");
-        using var own = stopped is null ? JournalFile.Connect(file, pooling: false) : null;
+        if (new FileInfo(_file = _journal).Length == 0) throw new FormatException("it is empty");
+        using var own = stopped is null ? JournalFile.Connect(_journal, pooling: false) : null;
         // The writer's connections copy the log, because they know what to do after a failed sync.
-        if (own is not null) CheckpointWal.SkipCopyOnClose(own);
-        var connection = own ?? stopped!.Connect(file);
-        if (file == _store) CheckpointReader.CheckFormat(connection);
+        if (own is not null) ReadOnlyDatabase.SkipCopyOnClose(own);
+        var connection = own ?? stopped!.Journal;
         using var transaction = connection.BeginTransaction(deferred: true);
         return read(connection);
     }
@@ -124,9 +135,10 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
         return RawFile.CanUncache && offset + RereadBytes < new FileInfo(_file).Length;
     }
 
-    private bool CheckPart(SqliteConnection connection)
+    private bool CheckPart()
     {
-        if (CheckpointHead.Read(connection) is not { } head) return false;
+        if (_checkpoint is null) RawFile.Uncache(_store);
+        if ((_checkpoint ??= CheckpointFile.TryOpen(_store)) is not { Head: var head } file) return false;
         if (head.Replica != replica) throw new FormatException($"it belongs to {head.Replica}");
         if (Head is { } before && (before.Base.Applied, before.Totals) != (head.Base.Applied, head.Totals))
         {
@@ -137,7 +149,7 @@ internal sealed class DiskScan(string directory, string replica, long durable, S
         }
 
         Head = head;
-        var chunk = CheckpointReader.Parts(connection, head, _cursor, PartBytes, inRows: true).First();
+        var chunk = file.Chunks(_cursor, PartBytes).First();
         _totals?.Add(chunk.Part);
         _cursor = chunk.Next;
         if (_cursor is null && _totals is not null && head.Totals.Differs(_totals.Sum) is { } wrong)

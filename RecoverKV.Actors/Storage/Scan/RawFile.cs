@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage.Scan;
 
@@ -31,9 +32,18 @@ internal static unsafe class RawFile
     }
 
     /// <summary>Drops the clean pages of a range from the page cache, if the system allows it.</summary>
-    public static void Uncache(int descriptor, long offset, long length)
+    private static void Uncache(int descriptor, long offset, long length)
     {
         if (CanUncache) _ = Advise(descriptor, offset, length, DontNeed);
+    }
+
+    /// <summary>The same for a whole file that SQLite has not locked.</summary>
+    public static void Uncache(string path)
+    {
+        // A pipe has length 0, and opening it would block until it has a writer.
+        if (!CanUncache || new FileInfo(path).Length == 0) return;
+        using var file = UnlockedFile.Open(path, FileAccess.Read);
+        Uncache((int)file.DangerousGetHandle(), 0, 0);
     }
 
     [DllImport("libc", EntryPoint = "posix_fadvise")]

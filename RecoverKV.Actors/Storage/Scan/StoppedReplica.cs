@@ -2,6 +2,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage.DataDirectory;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Actors.Storage.HistoryFiles;
 
 namespace RecoverKV.Actors.Storage.Scan;
@@ -10,8 +11,8 @@ namespace RecoverKV.Actors.Storage.Scan;
 /// left. It takes no lock, and creates, changes and deletes no file. Not thread-safe.</summary>
 internal sealed class StoppedReplica : IDisposable
 {
-    private readonly Dictionary<string, SqliteConnection> _connections = [];
     private readonly string _directory;
+    private SqliteConnection? _journal;
 
     /// <exception cref="NodeFailedException">A start would refuse the directory, or discard its data.</exception>
     public StoppedReplica(string directory)
@@ -36,8 +37,15 @@ internal sealed class StoppedReplica : IDisposable
     public DiskScan Scan(CancellationToken cancellation)
     {
         var scan = new DiskScan(_directory, Replica, JournalCount.Read(In(JournalCount.Name), Replica) ?? 0, this);
-        while (scan.Step()) cancellation.ThrowIfCancellationRequested();
-        return scan;
+        try
+        {
+            while (scan.Step()) cancellation.ThrowIfCancellationRequested();
+            return scan;
+        }
+        finally
+        {
+            scan.CloseCheckpoint();
+        }
     }
 
     /// <summary>Checks the history files that continue a checkpoint, and returns the oldest revision that they reach;
@@ -69,13 +77,11 @@ internal sealed class StoppedReplica : IDisposable
     public void Load(KeyValueState state, Action<MemoryUse> loaded, bool isExact = true)
     {
         var store = In(CheckpointFile.Name);
-        var head = !File.Exists(store) ? null
-            : isExact ? CheckpointReader.Load(Connect(store), state, loaded)
-            : CheckpointReader.LoadWithoutHistory(Connect(store), state, loaded);
+        using var file = File.Exists(store) ? CheckpointFile.TryOpen(store) : null;
+        file?.Load(state, loaded, withHistory: isExact);
         var options = new ProtocolOptions { Self = Identity.Member, Nodes = [Identity.Member.Node], Run = 1, Seed = 0 };
-        var core = new ReplicaCore(options, head?.Base ?? LogBase.None, state);
-        var journal = Connect(In(JournalFile.Name));
-        foreach (var row in JournalTable.Read(journal, Replica, core.FactCount + 1, long.MaxValue))
+        var core = new ReplicaCore(options, file?.Head.Base ?? LogBase.None, state);
+        foreach (var row in JournalTable.Read(Journal, Replica, core.FactCount + 1, long.MaxValue))
         {
             core.Replay(row.Fact);
             loaded(core.MemoryUse);
@@ -107,35 +113,10 @@ internal sealed class StoppedReplica : IDisposable
         }
     }
 
-    /// <summary>The connection to one of its databases, which stays open until disposal.</summary>
-    public SqliteConnection Connect(string file)
-    {
-        if (_connections.TryGetValue(file, out var connection)) return connection;
-        // SQLite would delete the write-ahead log of an empty file.
-        if (new FileInfo(file).Length == 0) throw new FormatException("it is empty");
-        var path = file.Replace(Path.DirectorySeparatorChar, '/').Replace("%", "%25", StringComparison.Ordinal)
-            .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
-        var builder = new SqliteConnectionStringBuilder
-        {
-            // An immutable database ignores its write-ahead log. Any other creates one if there is none.
-            DataSource = $"file://{(path.StartsWith('/') ? "" : "/")}{path}"
-                + (CheckpointWal.LengthOf(file) == 0 ? "?immutable=1" : ""),
-            Mode = SqliteOpenMode.ReadOnly,
-            Pooling = false,
-            Vfs = OperatingSystem.IsWindows() ? "win32-none" : "unix-none",
-        };
-        connection = _connections[file] = new SqliteConnection(builder.ConnectionString);
-        connection.Open();
-        CheckpointWal.SkipCopyOnClose(connection);
-        // In this mode, the index of the log is in memory and not in a file.
-        JournalFile.Execute(connection, "PRAGMA locking_mode = EXCLUSIVE");
-        return connection;
-    }
+    /// <summary>The connection to its journal, which stays open until disposal.</summary>
+    public SqliteConnection Journal => _journal ??= ReadOnlyDatabase.Connect(In(JournalFile.Name));
 
-    public void Dispose()
-    {
-        foreach (var connection in _connections.Values) connection.Dispose();
-    }
+    public void Dispose() => _journal?.Dispose();
 
     private string In(string name) => Path.Combine(_directory, name);
 

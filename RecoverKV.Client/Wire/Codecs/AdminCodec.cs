@@ -39,6 +39,21 @@ internal static class AdminCodec
             Secret: m.OptionalString(5));
     }
 
+    internal static WireWriter Encode(CheckpointNode request)
+    {
+        var writer = new WireWriter();
+        writer.Int(1, request.Id);
+        writer.Int(2, (int)request.Purpose);
+        return writer;
+    }
+
+    internal static CheckpointNode DecodeCheckpoint(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        var purpose = (CheckpointPurpose)m.Int32(2);
+        return new CheckpointNode(m.Int(1), Enum.IsDefined(purpose) ? purpose : CheckpointPurpose.Save);
+    }
+
     internal static WireWriter Encode(BackupRequest request)
     {
         var writer = new WireWriter();

@@ -36,7 +36,7 @@ internal static class ClientCodec
         Row<NodeStatus>("SR", ClusterCodec.Encode, ClusterCodec.DecodeStatus),
         Row<StopNode>("AS", AdminCodec.Encode, AdminCodec.DecodeStop),
         Row<PartitionNode>("AP", AdminCodec.Encode, AdminCodec.DecodePartition),
-        Row<CheckpointNode>("AC", m => EncodeId(m.Id), bytes => new(DecodeId(bytes))),
+        Row<CheckpointNode>("AC", AdminCodec.Encode, AdminCodec.DecodeCheckpoint),
         Row<BackupRequest>("BQ", AdminCodec.Encode, AdminCodec.DecodeBackupRequest),
         Row<BackupPart>("BR", AdminCodec.Encode, AdminCodec.DecodeBackupPart),
         Row<AdminReply>("AR", AdminCodec.Encode, AdminCodec.DecodeReply),

@@ -102,7 +102,26 @@ internal sealed record PartitionNode(
 
 /// <summary>Asks a node for a checkpoint of its current state. Answered when it is on the disk.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
-internal sealed record CheckpointNode(long Id) : IClientMessage;
+/// <param name="Purpose">What it is for. Release 0.7.0 ignores that.</param>
+internal sealed record CheckpointNode(long Id, CheckpointPurpose Purpose = default) : IClientMessage
+{
+    /// <summary>The end of the response's text if the node has erased its files.</summary>
+    public const string Erased = ", erased";
+}
+
+/// <summary>What a checkpoint is asked for.</summary>
+internal enum CheckpointPurpose
+{
+    /// <summary>To be on the disk.</summary>
+    Save = 0,
+
+    /// <summary>To be read. The node answers as soon as that is possible, and writes none if nothing has changed.
+    /// </summary>
+    Backup = 1,
+
+    /// <summary>To remove all that was compacted from the node's checkpoints and journal.</summary>
+    Erase = 2,
+}
 
 /// <summary>Asks a node for a part of its checkpoint, for a backup.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>

@@ -244,10 +244,9 @@ internal static class BackupCommands
             return await InterruptSource.RunAsync(
                 Failed, ended => TakeAsync(terminal, client, node, path, ended), cancellation);
         }
-        catch (Exception e) when (e is BadBackupException or IOException or SqliteException or FormatException)
+        catch (Exception e) when (e is BadBackupException or IOException or FormatException)
         {
-            var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, path) : e.Message;
-            throw new CommandFailedException($"{Failed}: {why}");
+            throw new CommandFailedException($"{Failed}: {JournalFile.InWords(e, path)}");
         }
     }
 

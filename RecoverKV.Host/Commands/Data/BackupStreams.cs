@@ -4,8 +4,8 @@ using RecoverKV.Server.Importing;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>Backups on standard input and output. SQLite needs a file, so they pass through a temporary directory that
-/// only this user can read.</summary>
+/// <summary>Backups on standard input and output. A backup is used only when it is complete, so it passes through a
+/// temporary directory that only this user can read.</summary>
 internal static class BackupStreams
 {
     private const string FileName = "backup.rkv";

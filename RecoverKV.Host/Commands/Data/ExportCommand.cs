@@ -115,10 +115,14 @@ internal sealed class ExportCommand
     private EtcdExport Write(Plan plan, string backup, BackupInfo info, string partial, CancellationToken cancellation)
     {
         using var progress = new StepProgress(_terminal);
-        var export = new EtcdExport(info.Totals, progress.Until(cancellation)) { RootPassword = plan.RootPassword };
+        using var source = Backup.OpenAsCurrent(backup, info, $"{partial}.rkv");
+        var export = new EtcdExport(source, progress.Until(cancellation)) { RootPassword = plan.RootPassword };
+        export.Prepare();
         using (var file = PrivateFile.CreateUnbuffered(partial))
         {
-            export.Write(backup, file);
+            using var buffered = new BufferedStream(file, 256 * 1024);
+            export.WriteTo(buffered);
+            buffered.Flush();
             SnapshotFile.AppendHash(file, progress.Until(cancellation));
         }
 

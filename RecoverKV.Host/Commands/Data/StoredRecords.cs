@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
@@ -37,7 +36,7 @@ internal static class StoredRecords
 
     private static IEnumerable<KeyRecord> InBackup(string path)
     {
-        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        foreach (var record in CheckpointRows.Keys(backup, null)) yield return record;
+        using var backup = CheckpointFile.Open(path);
+        foreach (var record in backup.Keys()) yield return record;
     }
 }

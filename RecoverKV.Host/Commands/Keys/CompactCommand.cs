@@ -1,6 +1,8 @@
+using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands.Changes;
+using RecoverKV.Host.Commands.Keys;
 
 namespace RecoverKV.Host.Commands;
 
@@ -10,13 +12,31 @@ internal static class CompactCommand
     public static Command Create(CommandContext context)
     {
         var revision = Arguments.Revision();
+        var erase = new Option<bool>("--erase")
+        {
+            Description = "Also remove the discarded history from the checkpoints and journals of all nodes.",
+        };
         var command = context.NewCommand(
             "compact", "Discard key history older than a revision",
             async (parsed, client, cancellation) =>
             {
                 if (!await KeyRemoval.AnnounceAsync(context.Terminal, parsed, client, DescribeAsync, cancellation))
                     return ExitCode.Done;
-                await client.CompactAsync(parsed.GetValue(revision), cancellation);
+                try
+                {
+                    await client.CompactAsync(parsed.GetValue(revision), cancellation);
+                }
+                catch (CompactedException) when (parsed.GetValue(erase))
+                {
+                    // The command is repeated for a node that was down.
+                }
+
+                if (parsed.GetValue(erase) && !await DiskErasure.RunAsync(context.Terminal, client, cancellation))
+                    return ExitCode.NotDone;
+                if (parsed.GetValue(erase))
+                    context.Terminal.Error.WriteLine(
+                        $"{Failures.Prefix}note: values that revision {parsed.GetValue(revision)} or a later one has "
+                        + "overwritten or deleted are not erased");
                 JsonOutput.Print(
                     context.Terminal, parsed, null, json => json.WriteNumber("revision", parsed.GetValue(revision)));
                 return ExitCode.Done;
@@ -28,7 +48,7 @@ internal static class CompactCommand
                     return (0, $"only the key history before revision {at}");
                 }
             });
-        return command.With(revision, ChangeSummary.NewOption(), JsonOutput.NewOption());
+        return command.With(revision, erase, ChangeSummary.NewOption(), JsonOutput.NewOption());
     }
 
     // Fails as the compaction would. A revision that is only in the history files can still be compacted.

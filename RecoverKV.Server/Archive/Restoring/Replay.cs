@@ -44,8 +44,6 @@ internal sealed class Replay(ClusterArchive archive)
                 progress((double)done / manifest.Parts);
             }
 
-            // Nothing will be written incrementally, so changes need not be tracked.
-            State.AbandonCapture();
             Follow(manifest.Membership);
         }
         catch (Exception e) when (e is FormatException or InvariantViolationException)

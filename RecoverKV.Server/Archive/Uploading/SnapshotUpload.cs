@@ -5,6 +5,7 @@ using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Store;
@@ -16,7 +17,7 @@ internal sealed record Snapshot(SnapshotName Name, Manifest Manifest);
 
 /// <summary>
 /// Uploads this node's checkpoint part by part, without a copy on disk. After a failure it continues with the same
-/// part, or starts again if the checkpoint has been replaced. Not thread-safe.
+/// part, or starts again if the checkpoint is gone. Not thread-safe.
 /// </summary>
 /// <param name="archive">Where it goes.</param>
 /// <param name="node">The node.</param>
@@ -33,31 +34,18 @@ internal sealed class SnapshotUpload(
 
     public async Task<Snapshot> RunAsync(CancellationToken cancellation)
     {
-        try
-        {
-            var (name, manifest) = _draft ??= await BeginAsync(cancellation);
-            while (manifest.Parts == 0 || _next is not null) await UploadPartAsync(name, manifest, cancellation);
-            // The next sequencer continues after the newest snapshot, and would skip the log that leads up to it.
-            while (logEnd() < name.End.Uid) await Task.Delay(50, cancellation);
-            await archive.WriteAsync(name.Path, manifest.ToByteArray(), cancellation);
-            health.Log(
-                LogEvents.ArchiveSnapshot, $"Archived a snapshot at {name.End}, {ByteSize.Down(manifest.Bytes)}");
-            return _draft;
-        }
-        finally
-        {
-            // The hold stays for the retry of a partial upload. After a cancellation it expires by itself.
-            if (_next is null)
-                await ((Task)HoldAsync(false, 0, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var (name, manifest) = _draft ??= await BeginAsync(cancellation);
+        while (manifest.Parts == 0 || _next is not null) await UploadPartAsync(name, manifest, cancellation);
+        node.Current!.Checkpoints.Release(this);
+        // The next sequencer continues after the newest snapshot, and would skip the log that leads up to it.
+        while (logEnd() < name.End.Uid) await Task.Delay(50, cancellation);
+        await archive.WriteAsync(name.Path, manifest.ToByteArray(), cancellation);
+        health.Log(LogEvents.ArchiveSnapshot, $"Archived a snapshot at {name.End}, {ByteSize.Down(manifest.Bytes)}");
+        return _draft;
     }
-
-    private Task<LogMark> HoldAsync(bool isHeld, long uid, CancellationToken cancellation) =>
-        node.Current!.AskAsync<LogMark>(new ArchiveFeed.HoldCheckpoint(isHeld, uid), cancellation);
 
     private async Task<Snapshot> BeginAsync(CancellationToken cancellation)
     {
-        await HoldAsync(true, 0, cancellation);
         var saved = await ReadHeadAsync(cancellation);
         if (saved is null || saved.Base.Applied.Value < minUid)
         {
@@ -67,7 +55,7 @@ internal sealed class SnapshotUpload(
         }
 
         var uid = saved.Base.Applied.Value;
-        var mark = await HoldAsync(true, uid, cancellation);
+        var mark = await node.Current!.AskAsync<LogMark>(new ArchiveFeed.GetMark(uid), cancellation);
         // The view is read after the checkpoint was made, so its limits admit every key and value in it.
         var head = await node.Current!.AskAsync<ArchiveFeed.Head>(new ArchiveFeed.GetHead(), cancellation);
         return new Snapshot(
@@ -81,33 +69,31 @@ internal sealed class SnapshotUpload(
     }
 
     private Task<CheckpointHead?> ReadHeadAsync(CancellationToken cancellation) =>
-        ReadAsync(() => File.Exists(_file) ? CheckpointReader.Head(_file) : null, cancellation);
+        ReadAsync(null, file => file.Head, cancellation);
 
-    private async Task<T> ReadAsync<T>(Func<T> read, CancellationToken cancellation)
+    private async Task<T?> ReadAsync<T>(Uid? at, Func<CheckpointFile, T> read, CancellationToken cancellation)
+        where T : class
     {
         try
         {
-            return await OwnThread.Run(read, cancellation);
+            return await OwnThread.Run(() => node.Current!.Checkpoints.Read(at, this, read), cancellation);
         }
-        catch (Exception e) when (JournalFile.IsOfTheDisk(e))
+        catch (Exception e) when (JournalFile.IsOfTheDisk(e) || DurableFiles.IsUnreadable(e))
         {
-            await node.Current!.AskAsync<bool>(new ArchiveFeed.CheckpointUnreadable(e), cancellation);
+            node.Current!.RepairCheckpoint(e);
             throw new ArchiveException($"cannot read {_file}: {e.Message}");
         }
     }
 
     private async Task UploadPartAsync(SnapshotName name, Manifest manifest, CancellationToken cancellation)
     {
-        await HoldAsync(true, 0, cancellation);
-        var part = await ReadAsync(
-            () => CheckpointReader.Part(_file, new Uid(name.End.Uid), _next, partBytes), cancellation);
-        if (part?.Chunk is not { } chunk)
+        if (await ReadAsync(new Uid(name.End.Uid), file => file.Chunks(_next, partBytes).First(), cancellation)
+            is not { } chunk)
         {
             (_draft, _next) = (null, null);
             for (var i = 0; i < manifest.Parts; i++) await archive.DeleteAsync(name.PartPath(i), cancellation);
             throw new ArchiveException(
-                "the node wrote a newer checkpoint before the upload was complete, because a client asked for one, the "
-                + "journal grew too long, or over three quarters of the disk quota are used");
+                "the node needed the disk space of the checkpoint before its upload was complete, or has restarted");
         }
 
         var bytes = StateCodec.Encode(chunk);

@@ -3,49 +3,62 @@ using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace RecoverKV.Server.Etcd.Snapshots;
 
-/// <summary>Writes a <see cref="Bolt"/> file, one bucket after another. Not thread-safe.</summary>
-/// <param name="file">An empty file.</param>
+/// <summary>Writes the value with an index in its bucket, and gets its position in the file.</summary>
+internal delegate void ValueWriter(int index, Span<byte> value, long position);
+
+/// <summary>Writes a <see cref="Bolt"/> file from front to back. The meta pages come first, so the pages are laid out
+/// from the sizes before any is written. Not thread-safe.</summary>
 /// <param name="pageBytes">The size of a page.</param>
-internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
+internal sealed class BoltWriter(int pageBytes = 4096)
 {
     /// <summary>etcd's own files have later ones, because it creates its buckets in further transactions.</summary>
     public const ulong Transaction = 1;
 
     private const int FreeListPage = 2, MaxChildren = 112;
 
-    private readonly List<Element> _buckets = [];
+    private readonly List<(string Name, IEnumerable<Element> Items, ValueWriter? Values)> _buckets = [];
+    private (long Root, long Pages)? _layout;
     private byte[] _node = [];
-    private long _pages = FreeListPage + 1;
+    private long _pages;
 
-    private readonly record struct Element(byte[] Key, int Length, byte[]? Value = null, int Flags = 0, long Child = 0)
+    // Null while the pages are only laid out.
+    private Stream? _file;
+
+    private readonly record struct Element(
+        byte[] Key, int Length, byte[]? Value = null, int Flags = 0, long ChildOrIndex = 0)
     {
         public int Bytes => Bolt.ElementBytes + Key.Length + Length;
     }
 
+    /// <summary>The length of the file. No bucket may be added afterwards.</summary>
+    public long Length => Layout.Pages * pageBytes;
+
+    private (long Root, long Pages) Layout => _layout ??= (WriteBuckets(null), _pages);
+
     /// <summary>Adds a bucket whose items are in memory, in any order.</summary>
-    public void Add(string bucket, params IEnumerable<(byte[] Key, byte[] Value)> items) =>
-        AddBucket(bucket, WriteTree(Sorted(items.Select(one => new Element(one.Key, one.Value.Length, one.Value)))));
+    public void Add(string bucket, params IEnumerable<(byte[] Key, byte[] Value)> items) => _buckets.Add(
+        (bucket, [.. Sorted(items.Select(one => new Element(one.Key, one.Value.Length, one.Value)))], null));
 
-    /// <summary>Adds a bucket whose values the caller writes later.</summary>
+    /// <summary>Adds a bucket whose values are produced while the file is written.</summary>
     /// <param name="bucket">Its name.</param>
-    /// <param name="items">The keys in ascending order, with the lengths of their values.</param>
-    /// <param name="placed">Gets the position of each value in the file, in that order.</param>
-    public void Reserve(string bucket, IEnumerable<(byte[] Key, int Length)> items, Action<long> placed) =>
-        AddBucket(bucket, WriteTree(items.Select(item => new Element(item.Key, item.Length)), placed));
+    /// <param name="items">The keys in ascending order, with the lengths of their values. It is enumerated twice.
+    /// </param>
+    /// <param name="values">Writes the values, in that order.</param>
+    public void Add(string bucket, IEnumerable<(byte[] Key, int Length)> items, ValueWriter values) =>
+        _buckets.Add((bucket, items.Select((one, i) => new Element(one.Key, one.Length, ChildOrIndex: i)), values));
 
-    /// <summary>Writes the list of buckets and the meta pages.</summary>
-    public void Finish()
+    public void WriteTo(Stream file)
     {
-        var root = WriteTree(Sorted(_buckets));
-        file.Position = 0;
+        var (root, pages) = Layout;
         for (var page = 0; page < FreeListPage; page++)
         {
             var node = NewNode(page, Bolt.Meta, 0, pageBytes);
-            new BoltMeta(pageBytes, root, FreeListPage, _pages, (ulong)page).Write(node[Bolt.HeaderBytes..]);
+            new BoltMeta(pageBytes, root, FreeListPage, pages, (ulong)page).Write(node[Bolt.HeaderBytes..]);
             file.Write(node);
         }
 
         file.Write(NewNode(FreeListPage, Bolt.FreeList, 0, pageBytes));
+        WriteBuckets(file);
     }
 
     private static IEnumerable<Element> Sorted(IEnumerable<Element> elements) =>
@@ -53,14 +66,19 @@ internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
 
     private int WholePages(int bytes) => (bytes + pageBytes - 1) / pageBytes * pageBytes;
 
-    private void AddBucket(string name, long root)
+    // Returns the root of the list of buckets.
+    private long WriteBuckets(Stream? file)
     {
-        var value = new byte[Bolt.BucketBytes];
-        WriteInt64LittleEndian(value, root);
-        _buckets.Add(new Element(Encoding.UTF8.GetBytes(name), value.Length, value, Bolt.BucketFlag));
+        (_file, _pages) = (file, FreeListPage + 1);
+        return WriteTree(Sorted(_buckets.ConvertAll(bucket =>
+        {
+            var value = new byte[Bolt.BucketBytes];
+            WriteInt64LittleEndian(value, WriteTree(bucket.Items, bucket.Values));
+            return new Element(Encoding.UTF8.GetBytes(bucket.Name), value.Length, value, Bolt.BucketFlag);
+        })));
     }
 
-    private long WriteTree(IEnumerable<Element> items, Action<long>? placed = null)
+    private long WriteTree(IEnumerable<Element> items, ValueWriter? values = null)
     {
         var (level, leaf, bytes) = (new List<Element>(), new List<Element>(), Bolt.HeaderBytes);
         foreach (var item in items)
@@ -68,7 +86,7 @@ internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
             // A leaf grows by a page unless it is nearly full.
             if (bytes + item.Bytes > WholePages(bytes) && bytes >= 0.85 * WholePages(bytes))
             {
-                level.Add(WriteNode(Bolt.Leaf, leaf, placed));
+                level.Add(WriteNode(Bolt.Leaf, leaf, values));
                 leaf.Clear();
                 bytes = Bolt.HeaderBytes;
             }
@@ -77,9 +95,9 @@ internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
             bytes += item.Bytes;
         }
 
-        level.Add(WriteNode(Bolt.Leaf, leaf, placed));
+        level.Add(WriteNode(Bolt.Leaf, leaf, values));
         while (level.Count > 1) level = WriteBranches(level);
-        return level[0].Child;
+        return level[0].ChildOrIndex;
     }
 
     // The children are spread evenly, because bbolt needs at least two in each branch.
@@ -92,10 +110,17 @@ internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
     }
 
     // Returns the node's element in its parent.
-    private Element WriteNode(ushort kind, List<Element> elements, Action<long>? placed = null)
+    private Element WriteNode(ushort kind, List<Element> elements, ValueWriter? values = null)
     {
-        var node = NewNode(_pages, kind, elements.Count, WholePages(Bolt.HeaderBytes + elements.Sum(e => e.Bytes)));
-        var (page, at, data) = (_pages, Bolt.HeaderBytes, Bolt.HeaderBytes + elements.Count * Bolt.ElementBytes);
+        var (page, bytes) = (_pages, WholePages(Bolt.HeaderBytes + elements.Sum(e => e.Bytes)));
+        _pages += bytes / pageBytes;
+        _file?.Write(Fill(NewNode(page, kind, elements.Count, bytes), page, kind, elements, values));
+        return new Element(elements is [var first, ..] ? first.Key : [], 0, ChildOrIndex: page);
+    }
+
+    private Span<byte> Fill(Span<byte> node, long page, ushort kind, List<Element> elements, ValueWriter? values)
+    {
+        var (at, data) = (Bolt.HeaderBytes, Bolt.HeaderBytes + elements.Count * Bolt.ElementBytes);
         foreach (var (key, length, value, flags, child) in elements)
         {
             ReadOnlySpan<int> fields = kind == Bolt.Leaf
@@ -105,14 +130,11 @@ internal sealed class BoltWriter(Stream file, int pageBytes = 4096)
             key.CopyTo(node[data..]);
             data += key.Length;
             value?.CopyTo(node[data..]);
-            placed?.Invoke(page * pageBytes + data);
+            values?.Invoke((int)child, node.Slice(data, length), page * pageBytes + data);
             data += length;
         }
 
-        file.Position = page * pageBytes;
-        file.Write(node);
-        _pages += node.Length / pageBytes;
-        return new Element(elements is [var first, ..] ? first.Key : [], 0, Child: page);
+        return node;
     }
 
     private Span<byte> NewNode(long page, ushort kind, int elements, int bytes)

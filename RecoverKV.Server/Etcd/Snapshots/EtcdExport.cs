@@ -1,22 +1,35 @@
-using System.Buffers;
+using System.Runtime.InteropServices;
 using Google.Protobuf;
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
-using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
 
 namespace RecoverKV.Server.Etcd.Snapshots;
 
-/// <summary>Writes a backup as a database of etcd. etcd orders by revision and a backup by key, so a first pass gives
-/// each version its place, and a second writes it there. No value stays in memory. Use it once.</summary>
-/// <param name="totals">Those of the backup.</param>
+/// <summary>A value that is both in a checkpoint and in the database, with its position in each.</summary>
+internal readonly record struct SharedValue(long InCheckpoint, int Length, long InDatabase);
+
+/// <summary>Writes a checkpoint or backup as a database of etcd. etcd orders by revision and a checkpoint by key, so
+/// <see cref="Prepare"/> makes an index of the versions, by which each is read again. No value stays in memory.
+/// </summary>
+/// <param name="file">The checkpoint.</param>
 /// <param name="report">Gets the progress.</param>
-internal sealed class EtcdExport(StateTotals totals, StepReport report)
+internal sealed class EtcdExport(PartFile file, StepReport report)
 {
+    /// <summary>The memory that the index takes for each key and each change.</summary>
+    public const int BytesPerVersion = 48;
+
     // etcd's defaults.
     private const long Quota = 2L << 30, MaxRequestBytes = 1536 * 1024;
 
+    private readonly StateTotals _totals = file.Head.Totals;
     private readonly Dictionary<long, long> _newLeaseIds = [];
     private readonly Api.KeyValue _message = new();
+    private readonly BoltWriter _bolt = new();
+
+    // In the order of KeyVersions, and in that of the database.
+    private readonly List<Stored> _versions = [];
+    private readonly List<Slot> _slots = [];
+    private byte[] _buffer = [];
 
     /// <summary>Replaces the password of the user root.</summary>
     public string? RootPassword { get; init; }
@@ -24,49 +37,53 @@ internal sealed class EtcdExport(StateTotals totals, StepReport report)
     /// <summary>What does not carry over as it is.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <summary>The current keys that were written.</summary>
-    public long Keys { get; private set; } = totals.Keys;
+    /// <summary>The current keys that the database has.</summary>
+    public long Keys { get; private set; }
 
-    private readonly record struct Slot(long Revision, int Order, int Index, int Length, bool IsDeletion)
-        : IComparable<Slot>
+    /// <summary>The length of the database.</summary>
+    public long Length => _bolt.Length;
+
+    /// <summary>The values of the key history and then those of the keys, each in the order of the checkpoint. Their
+    /// positions in the database are known once that has been written.</summary>
+    public IEnumerable<SharedValue> Values => _versions.Where(version => version.ValueLength > 0).Select(
+        version => new SharedValue(
+            version.Position + version.Length - version.ValueLength, version.ValueLength, version.ValueInDatabase));
+
+    private record struct Stored(long Position, int Length, int ValueLength, int MessageLength, VersionKind Kind)
+    {
+        public long ValueInDatabase { get; set; }
+    }
+
+    private readonly record struct Slot(long Revision, int Order, int Index) : IComparable<Slot>
     {
         public int CompareTo(Slot other) => Revision != other.Revision ? Revision.CompareTo(other.Revision)
             : Order != other.Order ? Order - other.Order
             : Index - other.Index;
     }
 
-    /// <summary>Writes the database, without a hash, to an empty file.</summary>
-    public void Write(string path, Stream file)
+    /// <summary>Reads the checkpoint, and lays out the database. Call it once, before all else.</summary>
+    public void Prepare()
     {
-        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        var bolt = new BoltWriter(file);
-        WriteLeases(backup, bolt);
-        WriteKeys(backup, bolt, file);
-        var access = CheckpointRows.Access(backup).Aggregate(AccessState.Empty, (state, record) => state.With(record));
-        Warnings.AddRange(ExportedUsers.Write(bolt, access, RootPassword));
-        var compacted = EtcdLayout.Revision(Math.Abs(totals.Compacted));
-        bolt.Add(EtcdLayout.Meta, totals.Compacted == 0
+        AddLeases();
+        AddKeys();
+        var access = file.Access().Aggregate(AccessState.Empty, (state, record) => state.With(record));
+        Warnings.AddRange(ExportedUsers.Write(_bolt, access, RootPassword));
+        var compacted = EtcdLayout.Revision(Math.Abs(_totals.Compacted));
+        _bolt.Add(EtcdLayout.Meta, _totals.Compacted == 0
             ? []
             : [(EtcdLayout.CompactionFinished, compacted), (EtcdLayout.CompactionScheduled, compacted)]);
-        foreach (var bucket in EtcdLayout.OfCluster) bolt.Add(bucket);
-        bolt.Finish();
-        if (file.Length > 0.8 * Quota)
-            Warnings.Add($"the database has {file.Length} bytes; start etcd with a larger --quota-backend-bytes");
+        foreach (var bucket in EtcdLayout.OfCluster) _bolt.Add(bucket);
+        if (Length > 0.8 * Quota)
+            Warnings.Add($"the database has {Length} bytes; start etcd with a larger --quota-backend-bytes");
     }
 
-    private static IEnumerable<(byte[] Key, int Length)> Numbered(List<Slot> slots)
-    {
-        for (int i = 0, first = 0; i < slots.Count; i++)
-        {
-            if (slots[i].Revision != slots[first].Revision) first = i;
-            yield return (EtcdLayout.Revision(slots[i].Revision, i - first, slots[i].IsDeletion), slots[i].Length);
-        }
-    }
+    /// <summary>Writes the database, without a hash.</summary>
+    public void WriteTo(Stream database) => _bolt.WriteTo(database);
 
     // The TTL of a key is a lease with a negative id, which etcd 3.4 does not load.
-    private void WriteLeases(SqliteConnection backup, BoltWriter bolt)
+    private void AddLeases()
     {
-        var leases = CheckpointRows.Leases(backup).ToList();
+        var leases = file.Leases().ToList();
         var (taken, spare) = (leases.Select(lease => lease.Id).ToHashSet(), 1L << 62);
         foreach (var lease in leases.Where(lease => lease.Id < 0))
         {
@@ -74,7 +91,7 @@ internal sealed class EtcdExport(StateTotals totals, StepReport report)
             _newLeaseIds[lease.Id] = spare;
         }
 
-        bolt.Add(EtcdLayout.Leases, leases
+        _bolt.Add(EtcdLayout.Leases, leases
             .Select(lease => new Api.StoredLease { Id = IdOf(lease.Id), Seconds = (lease.TimeToLive + 999) / 1000 })
             .Select(lease => (EtcdLayout.Number(lease.Id), lease.ToByteArray())));
         if (leases.Count > 0) Warnings.Add($"the TTLs of {leases.Count} leases start again, in whole seconds");
@@ -83,54 +100,75 @@ internal sealed class EtcdExport(StateTotals totals, StepReport report)
 
     private long IdOf(long lease) => lease < 0 ? _newLeaseIds.GetValueOrDefault(lease) : lease;
 
-    private void WriteKeys(SqliteConnection backup, BoltWriter bolt, Stream file)
+    private void AddKeys()
     {
-        var slots = new List<Slot>((int)(totals.Keys + totals.Changes + 1));
-        slots.AddRange(Versions(backup, "reading the keys").Select((version, index) => new Slot(
-            version.Revision, version.Order, index, MessageOf(version).CalculateSize(), version.Record is null)));
-        slots.Sort();
-        var (offsets, next, buffer) = (new long[slots.Count], 0, new ArrayBufferWriter<byte>());
-        bolt.Reserve(EtcdLayout.Keys, Numbered(slots), offset =>
+        var (most, last, reserved) = (_totals.Keys + _totals.Changes + 1, 1L, 0L);
+        _versions.Capacity = _slots.Capacity = (int)most;
+        foreach (var version in KeyVersions.Of(file))
         {
-            if (next % 64 == 0) report("placing the keys", (double)next / slots.Count);
-            offsets[slots[next++].Index] = offset;
-        });
-        foreach (var (index, version) in Versions(backup, "writing the keys").Index())
-        {
-            buffer.ResetWrittenCount();
-            MessageOf(version).WriteTo(buffer);
-            file.Position = offsets[index];
-            file.Write(buffer.WrittenSpan);
-        }
+            if (ReservedKeys.Holds(new(version.Record.Key)))
+            {
+                if (version.Kind == VersionKind.Current) reserved++;
+                continue;
+            }
 
-        Keys -= CheckpointRows.Keys(backup, null).TakeWhile(record => record.Key.Span[0] == 0)
-            .Count(record => ReservedKeys.Holds(new(record.Key)));
-        if (Keys < totals.Keys)
-            Warnings.Add(
-                $"{totals.Keys - Keys} internal keys are left out, such as the list of key spaces; export each key "
-                + "space with --space");
-        if (slots.Select(slot => slot.Length).DefaultIfEmpty().Max() is var largest && largest > MaxRequestBytes)
-            Warnings.Add($"a key and its value have {largest} bytes; start etcd with a larger --max-request-bytes");
-    }
-
-    private IEnumerable<KeyVersion> Versions(SqliteConnection backup, string step)
-    {
-        var (count, last) = (0L, 1L);
-        foreach (var version in KeyVersions.Of(backup, totals).Where(version => !ReservedKeys.Holds(version.Key)))
-        {
-            if (count++ % 64 == 0) report(step, Math.Min(1, (double)count / Math.Max(totals.Keys, totals.Changes)));
+            if (_slots.Count % 64 == 0) report("reading the keys", Math.Min(1, (double)_slots.Count / most));
             last = Math.Max(last, version.Revision);
-            yield return version;
+            Add(version);
         }
 
         // etcd takes its revision from its last change.
-        if (last < totals.Revision) yield return new KeyVersion(totals.Revision, 0, ReservedKeys.Probe, null);
+        if (last < _totals.Revision) Add(new KeyVersion(_totals.Revision, 0, VersionKind.Deletion, 0, 0, Probe));
+        _slots.Sort();
+        _bolt.Add(EtcdLayout.Keys, Numbered(), WriteVersion);
+        Keys = _totals.Keys - reserved;
+        if (reserved > 0)
+            Warnings.Add(
+                $"{reserved} internal keys are left out, such as the list of key spaces; export each key space with "
+                + "--space");
+        if (_versions.Select(one => one.MessageLength).DefaultIfEmpty().Max() is > (int)MaxRequestBytes and var largest)
+            Warnings.Add($"a key and its value have {largest} bytes; start etcd with a larger --max-request-bytes");
     }
 
-    private Api.KeyValue MessageOf(KeyVersion version)
+    private static KeyRecord Probe => new(ReservedKeys.Probe.Bytes, default, default);
+
+    private void Add(in KeyVersion version)
     {
-        var (_, value, fields) = version.Record ?? default;
-        (_message.Key, _message.Value) = (Responses.Bytes(version.Key.Bytes), Responses.Bytes(value));
+        _slots.Add(new Slot(version.Revision, version.Order, _versions.Count));
+        _versions.Add(new Stored(
+            version.Position, version.Length, version.Record.Value.Length, MessageOf(version.Record).CalculateSize(),
+            version.Kind));
+    }
+
+    private IEnumerable<(byte[] Key, int Length)> Numbered()
+    {
+        for (int i = 0, first = 0; i < _slots.Count; i++)
+        {
+            if (_slots[i].Revision != _slots[first].Revision) first = i;
+            var version = _versions[_slots[i].Index];
+            yield return (
+                EtcdLayout.Revision(_slots[i].Revision, i - first, version.Kind == VersionKind.Deletion),
+                version.MessageLength);
+        }
+    }
+
+    private void WriteVersion(int slot, Span<byte> message, long position)
+    {
+        if (slot % 64 == 0) report("writing the keys", (double)slot / _slots.Count);
+        ref var version = ref CollectionsMarshal.AsSpan(_versions)[_slots[slot].Index];
+        if (_buffer.Length < version.Length) _buffer = new byte[version.Length];
+        var stored = _buffer.AsMemory(0, version.Length);
+        file.Read(version.Position, stored.Span);
+        MessageOf(stored.IsEmpty ? Probe : KeyVersions.Read(version.Kind, stored)).WriteTo(message);
+        // Only the lease follows the value.
+        var lease = _message.Lease == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(_message.Lease);
+        version.ValueInDatabase = position + message.Length - lease - version.ValueLength;
+    }
+
+    private Api.KeyValue MessageOf(in KeyRecord record)
+    {
+        var (key, value, fields) = record;
+        (_message.Key, _message.Value) = (Responses.Bytes(key), Responses.Bytes(value));
         (_message.CreateRevision, _message.ModRevision) = (fields.Created, fields.Modified);
         (_message.Version, _message.Lease) = (fields.Version, IdOf(fields.Lease));
         return _message;

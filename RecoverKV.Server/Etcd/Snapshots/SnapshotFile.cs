@@ -1,5 +1,8 @@
 using System.Security.Cryptography;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Checkpoints.Sqlite;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Server.Etcd.Snapshots;
 
@@ -8,12 +11,13 @@ internal delegate void StepReport(string step, double share);
 
 /// <summary>
 /// A file in etcd's format: a <see cref="Bolt"/> database, followed by its SHA-256 unless it is a member's own file. In
-/// a snapshot from a node, a backup lies between the two. It is outside the database's pages, so etcd neither counts it
-/// nor passes it on to later snapshots, where it would be stale.
+/// a snapshot from a node, a <see cref="SnapshotBackup"/> lies between the two. It is outside the database's pages, so
+/// etcd neither counts it nor passes it on to later snapshots, where it would be stale.
 /// </summary>
 internal sealed class SnapshotFile
 {
-    private const int HashBytes = SHA256.HashSizeInBytes, Sector = 512;
+    private const int HashBytes = SHA256.HashSizeInBytes, Sector = PartFormat.Sector;
+    private const string Hashing = "computing the checksum";
 
     private readonly FileStream _file;
 
@@ -24,10 +28,7 @@ internal sealed class SnapshotFile
         (_file, Database, HasHash) = (file, new BoltReader(file), file.Length % Sector == HashBytes);
         if (!HasHash && (file.Length % Sector != 0 || IsFromRecoverKv))
             throw new FormatException("it is cut off, or has extra bytes at its end");
-        if (!HasHash) return;
-        var expected = new byte[HashBytes];
-        Database.Read(file.Length - HashBytes, expected);
-        if (!Hash(file, file.Length - HashBytes, report).AsSpan().SequenceEqual(expected))
+        if (HasHash && !FileHash.EndsWithSha256(file.SafeFileHandle, share => report(Hashing, share)))
             throw new FormatException("checksum mismatch");
     }
 
@@ -53,28 +54,28 @@ internal sealed class SnapshotFile
     }
 
     /// <summary>Makes a snapshot of a database.</summary>
-    public static void AppendHash(FileStream file, StepReport report) => file.Write(Hash(file, file.Length, report));
-
-    /// <summary>Copies the backup in a node's snapshot to a new file. Returns false if there is none.</summary>
-    public bool TryExtractBackup(string path)
-    {
-        var length = _file.Length - Database.Length - SnapshotTrailer.Length;
-        if (!IsFromRecoverKv || length <= 0) return false;
-        using var backup = PrivateFile.Create(path);
-        _file.Position = Database.Length;
-        BackupSeal.Read(_file, length, backup.Write);
-        return true;
-    }
-
-    private static byte[] Hash(FileStream file, long length, StepReport report)
+    public static void AppendHash(FileStream file, StepReport report)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        file.Position = 0;
-        BackupSeal.Read(file, length, bytes =>
+        var (length, done) = (file.Length, 0L);
+        FileHash.Read(file.SafeFileHandle, 0, length, bytes =>
         {
             hash.AppendData(bytes);
-            report("computing the checksum", (double)file.Position / length);
+            report(Hashing, (double)(done += bytes.Length) / length);
         });
-        return hash.GetHashAndReset();
+        file.Write(hash.GetHashAndReset());
+    }
+
+    /// <summary>Writes the backup in a node's snapshot to a new file. Returns false if there is none.</summary>
+    public bool TryExtractBackup(string path)
+    {
+        // Up to 0.7.0, a whole backup followed the database.
+        var length = _file.Length - Database.Length - BackupSeal.SnapshotTrailer;
+        if (!IsFromRecoverKv || length <= 0) return false;
+        using var file = PrivateFile.Create(path);
+        using var backup = new BufferedStream(file, 256 * 1024);
+        if (!SnapshotBackup.TryRebuild(_file.SafeFileHandle, Database.Length, backup))
+            FileHash.Read(_file.SafeFileHandle, Database.Length, length, backup.Write);
+        return true;
     }
 }

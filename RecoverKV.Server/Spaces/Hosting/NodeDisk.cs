@@ -54,13 +54,6 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
         return new(memory, Free, (free - needed) / Sharers, (free - DiskQuota.ReserveOf(total)) / Sharers);
     }
 
-    /// <inheritdoc cref="ISharedVolume.WouldEvict"/>
-    public bool WouldEvict(long bytes)
-    {
-        ShortenHistory(bytes);
-        return kept.Expire() && Surplus() * Sharers < bytes;
-    }
-
     /// <summary>Deletes history files and kept data if that makes so many more bytes fit.</summary>
     public void MakeRoom(long bytes)
     {
@@ -163,9 +156,6 @@ internal sealed class NodeDisk(NodeSettings settings, KeptReplicas kept, Action<
             var growth = Growth(isShort: share?.Floor > 0);
             return share is null || growth > ToleratedGrowth ? share : share with { Floor = 0 };
         }
-
-        /// <inheritdoc/>
-        public bool WouldEvict(long bytes) => node.WouldEvict(bytes);
 
         /// <summary>What the replica has added since its node ran short. Any thread may ask.</summary>
         public long Growth(bool isShort)

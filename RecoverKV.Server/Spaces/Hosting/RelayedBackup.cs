@@ -28,8 +28,7 @@ internal static class RelayedBackup
         var isFirst = true;
         await foreach (var (info, chunk) in parts)
         {
-            // The client may be of a release that knows no rows.
-            var part = StateCodec.Encode(StateParts.WithoutRows(chunk));
+            var part = StateCodec.Encode(chunk);
             byte[][] messages = isFirst ? [HeaderOf(info), part] : [part];
             isFirst = false;
             foreach (var message in messages)

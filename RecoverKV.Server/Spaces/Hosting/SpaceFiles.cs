@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
@@ -107,8 +106,8 @@ internal static class SpaceFiles
     private static void CheckSize(string path, long memory)
     {
         const int LeastPerKey = 48;
-        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
-        var bytes = CheckpointRows.Keys(backup, null).Sum(row => (long)row.Key.Length + row.Value.Length + LeastPerKey);
+        using var backup = CheckpointFile.Open(path);
+        var bytes = backup.Keys().Sum(row => (long)row.Key.Length + row.Value.Length + LeastPerKey);
         if (bytes > memory)
             throw new SpaceException(
                 SpaceError.NoCapacity,
