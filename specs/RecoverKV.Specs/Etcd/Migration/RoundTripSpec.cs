@@ -83,6 +83,8 @@ public sealed class RoundTripSpec : IDisposable
         try
         {
             await cluster.InitializeAsync();
+            await using var client = await cluster.ConnectAsync();
+            await Poll.UntilAsync(() => client.ListPoolNodesAsync(), nodes => nodes.Count(n => n.Problem is null) == 3);
             string[] pool = ["--contact", cluster.AddressOf(0)], space = [.. pool, "--space", "shop"];
             await RunAsync(["space", "restore", "shop", Saved, "--quota", "16MiB", .. pool]);
             string[] point = ["--from", archive, "--space", "shop", "--revision", $"{revision}"];
@@ -97,7 +99,6 @@ public sealed class RoundTripSpec : IDisposable
             }
 
             // The client library sends a node's snapshot as it is.
-            await using var client = await cluster.ConnectAsync();
             await client.PutAsync("k", "default");
             await SourceEtcd.EtcdctlAsync($"127.0.0.1:{cluster.EtcdPorts[0]}", "snapshot", "save", Saved);
             await using var file = File.OpenRead(Saved);
