@@ -20,9 +20,6 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
     /// <summary>The record's checksum, which is also its contribution to the state's digest.</summary>
     public ulong Digest => XxHash3.HashToUInt64(Bytes.Span, Id);
 
-    /// <summary>Whether it is a user whose password comes from etcd.</summary>
-    public bool HasBcryptHash => BcryptHash.IsValid(Peer.AccessEntry.Parser.Parse(Bytes).Hash.Span);
-
     /// <summary>Encodes an entry.</summary>
     public static AccessRecord Of(AccessEntry entry)
     {

@@ -17,7 +17,9 @@ internal sealed class RollingUpgrade(ChaosCluster cluster, Nemesis nemesis, Text
             {
                 await output.WriteLineAsync($"{node.Name} is {(release is null ? "upgraded" : "rolled back")}");
                 node.Release = release;
-                if (!await nemesis.RoundAsync(FaultKind.CleanStop, node)) return;
+                // The earlier release refuses a converted directory.
+                var restart = release is null ? FaultKind.CleanStop : FaultKind.WipedFolder;
+                if (!await nemesis.RoundAsync(restart, node)) return;
                 var other = cluster.Nodes.FirstOrDefault(n => n.Release != release);
                 if (other is not null && !await DisturbAsync([node, other])) return;
             }

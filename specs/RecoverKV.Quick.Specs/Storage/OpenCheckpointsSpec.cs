@@ -42,21 +42,23 @@ public sealed class OpenCheckpointsSpec : CheckpointFileFixture
     }
 
     [Fact]
-    public void The_oldest_replaced_file_gives_way_first_and_the_current_one_never()
+    public void A_finished_file_gives_way_first_then_the_newest_replaced_one_and_the_current_one_never()
     {
         using var open = new OpenCheckpoints(Store, _time);
+        var finished = Replace(open, "nil");
+        open.Read(null, "joe", file => file.Head, isLast: _ => true);
         var (first, oldest) = (Replace(open, "one"), open.Hold("ann")!);
         var (second, older) = (Replace(open, "two"), open.Hold("bob")!);
         Replace(open, "three");
         var current = open.Hold("eve")!;
 
         open.GiveWay(first.Bytes + second.Bytes);
-        Assert.Equal("one", ValueOf(oldest));
+        Assert.Equal((null, "one", "two"), (Read(open, finished.At), ValueOf(oldest), ValueOf(older)));
         open.GiveWay(first.Bytes + second.Bytes - 1);
-        Assert.Throws<ObjectDisposedException>(() => ValueOf(oldest));
-        Assert.Equal((null, "two", second.Bytes), (Read(open, first.At), ValueOf(older), open.ReplacedBytes));
+        Assert.Throws<ObjectDisposedException>(() => ValueOf(older));
+        Assert.Equal((null, "one", first.Bytes), (Read(open, second.At), ValueOf(oldest), open.ReplacedBytes));
         open.GiveWay(0);
-        Assert.Equal((null, "three", 0), (Read(open, second.At), ValueOf(current), open.ReplacedBytes));
+        Assert.Equal((null, "three", 0), (Read(open, first.At), ValueOf(current), open.ReplacedBytes));
     }
 
     [Fact]

@@ -131,6 +131,28 @@ public sealed class CheckpointerSpec : TestKit
         Assert.Equal((U(1100), U(300)), (_kit.Core.Checkpoints.SavedUid, _kit.Core.RepairSource.Receivers.KeptAfter));
     }
 
+    [Theory]
+    [InlineData(50_000_000, false)]
+    [InlineData(200_000_000, true)]
+    [InlineData(100, true)]
+    public void It_waits_for_a_peer_only_while_the_disk_has_space_for_the_journal_but_not_for_a_replaced_file(
+        long spare, bool begins)
+    {
+        Begin(CheckpointPurpose.Save);
+        var head = Assert.IsType<CheckpointWriter.Finish>(HandOver()).Head;
+        _checkpointer.Done(_kit.Now, new CheckpointWriter.Done(head, 100_000_000));
+        _kit.Receive(3, new FetchState(E(1), 1, U(300), null));
+        _checkpointer.SpareBytes = spare;
+
+        Write(400);
+        _kit.Later(1000);
+        _checkpointer.Tick(_kit.Now);
+        _kit.Later(1000);
+        _checkpointer.Tick(_kit.Now);
+
+        Assert.Equal(begins, !_checkpointer.IsSettled);
+    }
+
     [Fact]
     public void A_backup_is_answered_before_the_sync_and_other_requests_after_it()
     {

@@ -57,6 +57,22 @@ public sealed class TransferScriptsSpec
     }
 
     [Fact]
+    public void An_interrupted_receiver_is_offered_the_checkpoint_that_it_has_begun_while_the_host_has_it()
+    {
+        Start();
+        Run(2000);
+        var epoch = _cluster.View.Epoch;
+        Uid Offered() =>
+            Sender.Receive(4, new Fetch(epoch, 2, Range(1, 1))).SentTo(4).OfType<Compacted>().Single().Checkpoint;
+        Assert.Equal(_copied, Offered());
+
+        var serve = new Effect.ServeState(Node(4), new FetchState(epoch, 1, _copied, null));
+        _cluster.Input(_sender, (core, now) => core.StateRead(now, serve, []));
+
+        Assert.True(Offered() > _copied);
+    }
+
+    [Fact]
     [ScriptOf(InjectedBugs.ReportedEntriesKept)]
     public void The_journal_is_truncated_as_the_receiver_reports_its_entries()
     {
