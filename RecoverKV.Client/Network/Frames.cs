@@ -12,7 +12,7 @@ internal static class Frame
 
 /// <summary>
 /// Splits a byte stream into frames. The buffer grows with the bytes received, not with the length that a header
-/// declares, unless the whole frame is reserved from a budget. Not thread-safe.
+/// declares, until it has <see cref="Kept"/> bytes of a frame. Not thread-safe.
 /// </summary>
 /// <param name="longest">The maximum frame length, in bytes.</param>
 /// <param name="budget">The shared budget for large, partially received frames. If null, only the maximum frame length
@@ -46,6 +46,10 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     private int _toSkip;
     private long _since;
 
+    // Without a budget, a frame that exceeds the buffer is read straight into its own array.
+    private byte[]? _large;
+    private int _largeEnd;
+
     /// <summary>If set, an oversized frame is discarded as it arrives, and this is called with its length.</summary>
     internal Action<int>? Skipping { get; set; }
 
@@ -61,7 +65,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
 
     /// <summary>The part of its buffer that does not count toward the budget. Any thread may read it.</summary>
-    internal int UnreservedBytes => Math.Max(0, _buffer.Length - _taken);
+    internal int UnreservedBytes => Math.Max(0, _buffer.Length - _taken) + (_large?.Length ?? 0);
 
     /// <summary>The bytes that have been received but not yet consumed.</summary>
     internal ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
@@ -82,7 +86,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     public void Dispose()
     {
         Settle(0);
-        _buffer = new byte[1];
+        (_buffer, _large) = (new byte[1], null);
         (_start, _end) = (0, 0);
         Volatile.Write(ref _since, 0);
     }
@@ -93,6 +97,8 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal Memory<byte> GetMemory(bool isShort = false)
     {
         var length = _end - _start;
+        if (_large is null && _budget is null && length >= Kept && Announced > length) BeginLarge();
+        if (_large is { } large) return large.AsMemory(_largeEnd);
         var old = _buffer;
         var size = old.Length;
         if (NeedsMemory) size = Announced;
@@ -121,6 +127,14 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         (_budget, MaxLength, _isOfPeer) = (null, frame, true);
     }
 
+    // TryRead has checked the announced length.
+    private void BeginLarge()
+    {
+        _large = GC.AllocateUninitializedArray<byte>(Announced - Frame.Header);
+        Unread[Frame.Header..].CopyTo(_large);
+        (_largeEnd, _start, _end) = (Unread.Length - Frame.Header, 0, 0);
+    }
+
     private void Settle(int bytes)
     {
         if (_budget is null) return;
@@ -133,7 +147,8 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// <summary>Records that this many bytes were read into the space from <see cref="GetMemory"/>.</summary>
     internal void Received(int bytes)
     {
-        _end += bytes;
+        if (_large is null) _end += bytes;
+        else _largeEnd += bytes;
         if (_since == 0) Volatile.Write(ref _since, Environment.TickCount64);
     }
 
@@ -142,6 +157,14 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal bool TryRead(out byte[] frame)
     {
         frame = [];
+        if (_large is { } large)
+        {
+            if (_largeEnd < large.Length) return false;
+            (frame, _large) = (large, null);
+            Volatile.Write(ref _since, 0);
+            return true;
+        }
+
         if (_toSkip > 0) Skip();
         var came = _buffer.AsSpan(_start, _end - _start);
         if (came.Length < Frame.Header) return false;

@@ -57,6 +57,31 @@ public class FramesSpec
     }
 
     [Fact]
+    public void Large_frames_are_allocated_once()
+    {
+        var (reader, payload) = (new FrameReader(MaxLength), new byte[MaxLength]);
+        new Random(1).NextBytes(payload);
+        byte[] two = [.. BitConverter.GetBytes(MaxLength), .. payload, 1, 0, 0, 0, 7];
+        var (frames, before) = (new List<byte[]>(), GC.GetAllocatedBytesForCurrentThread());
+        for (var round = 0; round < 10; round++)
+        {
+            for (var rest = two.AsMemory(); !rest.IsEmpty;)
+            {
+                var room = reader.GetMemory();
+                var piece = Math.Min(rest.Length, Math.Min(room.Length, 70_000));
+                rest[..piece].CopyTo(room);
+                rest = rest[piece..];
+                reader.Received(piece);
+                while (reader.TryRead(out var frame)) frames.Add(frame);
+            }
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 10L * MaxLength, 11L * MaxLength);
+        Assert.Equal((20, false), (frames.Count, reader.IsMidFrame));
+        Assert.All(frames.Chunk(2), pair => Assert.True(pair[0].SequenceEqual(payload) && pair[1] is [7]));
+    }
+
+    [Fact]
     public void What_was_taken_stays_while_more_is_added()
     {
         var writer = new FrameWriter(1000);
