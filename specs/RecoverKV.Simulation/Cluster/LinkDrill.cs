@@ -68,7 +68,8 @@ internal sealed class LinkDrill(SimulatedCluster cluster, LinkPlan plan)
         (_bulk.Keys, _bulk.Rate) = ((int)Math.Max(1, plan.StateBytes / plan.ValueBytes), 20 * plan.Rate);
         Until(() => _bulk.Written >= plan.StateBytes + 2 * plan.CheckpointBytes, 600 * Second, "Liveness");
         (_bulk.Keys, _bulk.Rate) = (Math.Min(_bulk.Keys, 4), plan.Load * plan.Rate);
-        var unhindered = WrittenIn(3 * Second);
+        // The writes that are still in flight can make this more than the writers offer.
+        var unhindered = Math.Min(WrittenIn(3 * Second), _bulk.Rate);
         var backlog = cluster.Nodes.Except([member]).Max(Backlog);
         Limit(member, up: _random.OneOf(0, plan.Rate), down: plan.Rate);
         member.Start();

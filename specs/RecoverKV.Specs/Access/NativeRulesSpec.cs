@@ -65,6 +65,13 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
     }
 
     [Fact]
+    public void Erasing_needs_more_than_the_right_to_take_backups()
+    {
+        Assert.Equal(Requirement.Backup, new CheckpointNode(1, CheckpointPurpose.Backup).Needs());
+        Assert.Equal(Requirement.Root, new CheckpointNode(1, CheckpointPurpose.Erase).Needs());
+    }
+
+    [Fact]
     public void Every_command_has_a_rule_or_is_the_sequencers_own()
     {
         var own = Subtypes<Command>().Where(type => Blank<Command>(type).Needs() == Requirement.Unknown);

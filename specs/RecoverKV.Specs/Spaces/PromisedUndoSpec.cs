@@ -64,7 +64,7 @@ public sealed class PromisedUndoSpec
     }
 
     [NamespaceFact("--mount")]
-    public async Task A_snapshot_for_etcd_is_refused_while_it_would_evict_a_store()
+    public async Task A_snapshot_for_etcd_on_a_nearly_full_volume_evicts_no_store()
     {
         var port = Ports.Next();
         await using var node = new SmallVolumeNode(settings: $"etcd.enabled = on, etcd.port = {port}");
@@ -79,7 +79,9 @@ public sealed class PromisedUndoSpec
 
         node.Leave(70 * MiB);
 
-        Assert.Contains("kept for an undo", await SnapshotAsync());
+        var snapshot = await SnapshotAsync();
+        Assert.Contains("\"blob\"", snapshot);
+        Assert.DoesNotContain("\"error\"", snapshot);
         Assert.Equal("a", node.Directories);
 
         async Task<string> SnapshotAsync()

@@ -20,7 +20,7 @@ public sealed class SpaceEndSpec
         await client.PutAsync("k", "later");
 
         await Assert.ThrowsAsync<SpaceException>(
-            () => pool.Admin.UploadAsync(new("a", Replaces: true), new MemoryStream(bytes[..5000]), 0, default));
+            () => pool.Admin.UploadAsync(new("a", Replaces: true), new MemoryStream(bytes[..^100]), 0, default));
         Assert.Equal("later", (await client.GetAsync("k")).Text);
         await pool.Admin.UploadAsync(new("a", Replaces: true), new MemoryStream(bytes), 100, default);
 

@@ -42,7 +42,7 @@ public sealed class DiskQuotaSpec : IDisposable
     }
 
     [Fact]
-    public void Replaced_checkpoints_give_way_before_the_disk_counts_as_full_and_the_oldest_first()
+    public void Replaced_checkpoints_give_way_before_the_disk_counts_as_full_and_the_newest_first()
     {
         var (state, store) = (new KeyValueState(), _folder.File(CheckpointFile.Name));
         using var open = new OpenCheckpoints(store, TimeProvider.System);
@@ -58,7 +58,7 @@ public sealed class DiskQuotaSpec : IDisposable
 
         // Two checkpoints of 4 MiB and twice the reserve must fit beside the journal and the replaced files.
         Assert.Equal((false, "2 3 4"), With(45));
-        Assert.Equal((false, "3 4"), With(47));
+        Assert.Equal((false, "2 4"), With(47));
         Assert.Equal((false, "4"), With(51));
         Assert.Equal((true, "4"), With(56));
 

@@ -70,7 +70,7 @@ public sealed class SlowReadersSpec : IDisposable
             () => Record.ExceptionAsync(() => client.PutAsync($"{Guid.NewGuid()}", "v")), e => e is StoreFullException);
         _resume.SetResult();
 
-        const string reason = "needed the disk space of the checkpoint";
+        const string reason = "no longer has the checkpoint";
         Assert.Contains(reason, (await Assert.ThrowsAsync<NotDoneException>(() => backup)).Message);
         Assert.Contains(reason, (await Assert.ThrowsAsync<RpcException>(() => snapshot)).Status.Detail);
         Assert.Empty(Directory.GetFiles(_folder.Path, "backup*"));
