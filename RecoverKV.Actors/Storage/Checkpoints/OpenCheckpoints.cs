@@ -4,7 +4,7 @@ namespace RecoverKV.Actors.Storage.Checkpoints;
 
 /// <summary>
 /// R10: the checkpoints of a replica that backups, peers and the archive are reading. A reader keeps its file open when
-/// a newer one replaces it, so no checkpoint waits for a reader. A replaced file has no name, but still takes space on
+/// a newer one replaces it, so checkpoints go on meanwhile. A replaced file has no name, but still takes space on
 /// the disk. It is closed as soon as that space is needed, and its readers then start again or fail. Thread-safe.
 /// </summary>
 /// <param name="path">The current checkpoint.</param>

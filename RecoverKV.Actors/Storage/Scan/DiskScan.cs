@@ -10,12 +10,12 @@ namespace RecoverKV.Actors.Storage.Scan;
 
 /// <summary>
 /// One pass over a replica's checkpoint and journal, with the checks of a restart but without building the state. It
-/// runs in steps of a few milliseconds. Between two steps it holds no transaction, and the files may be written,
-/// truncated or replaced. No checkpoint may be committed during a step. Not thread-safe.
+/// runs in steps of a few milliseconds. Between two steps it holds no transaction, and the journal may be written or
+/// truncated. The checkpoint stays open, and may be replaced only after <see cref="CloseCheckpoint"/>. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// On Linux, each file is first dropped from the page cache and read again. The checkpoint is read in the parts of a
-/// state transfer. Its counts and digest reveal a missing row, but are compared only if no checkpoint was committed
+/// state transfer. Its counts and digest reveal a missing part, but are compared only if it was not replaced
 /// meanwhile. The journal's truncation point and end must fit the checkpoint, and its events must be intact and
 /// consecutive.
 /// </remarks>
