@@ -5,10 +5,10 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
-/// R10: copies a peer's checkpoint, part by part, when no peer has the missing entries any more. The copy is written
-/// beside this replica's own checkpoint, and replaces it once it is complete and verified. Equal uids mean equal
-/// states, so a transfer can resume from another peer, except within the key history, whose numbering differs between
-/// replicas. Not thread-safe.
+/// R10: copies a peer's checkpoint, part by part, when no peer has the missing entries any more, or when this replica
+/// is new. The copy is written beside this replica's own checkpoint, and replaces it once it is complete and verified.
+/// Equal uids mean equal states, so a transfer can resume from another peer, except within the key history, whose
+/// numbering differs between replicas. Not thread-safe.
 /// </summary>
 internal sealed class StateTransfer(
     ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
@@ -31,8 +31,14 @@ internal sealed class StateTransfer(
     // The longest pause after a copy could not be written, in fetch timeouts.
     private const int MaxPauseTimeouts = 600;
 
+    // A new replica prefers a checkpoint that covers this many times the entries that it has fetched.
+    private const int PreferenceFactor = 4;
+
     private Transfer? _transfer;
     private TimeSpan _startedAt;
+
+    // Whether it started without entries, and has neither been in sync nor begun a transfer since.
+    private bool _isNew;
 
     // The incomplete copy on disk, and its sender; no sender if an earlier process wrote it.
     private TakenState? _partial;
@@ -57,7 +63,7 @@ internal sealed class StateTransfer(
     public FilledGap? CopiedGap { get; private set; }
 
     /// <summary>The replica starts.</summary>
-    public void Start() => _startedAt = context.Now;
+    public void Start() => (_startedAt, _isNew) = (context.Now, log.Entries.Held.Contiguous == Uid.Zero);
 
     /// <summary>An earlier process left an incomplete copy.</summary>
     public void Resume(TakenState partial) => _partial = partial;
@@ -73,8 +79,8 @@ internal sealed class StateTransfer(
             : now < _givenUp.Until ? $"its link is too slow for the writes; {_givenUp.Sender} tries again later"
             : null);
 
-    /// <summary>Whether fetching entries is pointless, because every peer has truncated them or does not respond. If
-    /// so, a transfer begins when it can.</summary>
+    /// <summary>Whether fetching entries is pointless, because every peer has truncated them or does not respond, or
+    /// because a new replica gets the state sooner as a copy. If so, a transfer begins when it can.</summary>
     /// <param name="peers">The peers that may be asked.</param>
     /// <param name="target">The last uid to fetch. Only a checkpoint up to it is known to be committed.</param>
     public bool IsNeeded(NodeId[] peers, Uid target)
@@ -82,8 +88,12 @@ internal sealed class StateTransfer(
         Uid? CheckpointOf(NodeId peer) => fetches.CheckpointOf(context.Now, peer, log.Entries.Held.Contiguous);
         var others = peers.Where(peer => CheckpointOf(peer) is null).ToArray();
         if (others.Length == peers.Length) return false;
-        if (!others.All(peer => fetches.HasFailed(context.Now, peer) && !HasSentEntriesRecently(peer))) return false;
         var senders = peers.Where(peer => CheckpointOf(peer) <= target).ToArray();
+        // Even then every peer is heard first, because it may have a newer checkpoint.
+        var prefersCopy = _isNew
+            && senders.Max(peer => CheckpointOf(peer)?.Value) / PreferenceFactor >= log.Entries.Held.Contiguous.Value;
+        if (!others.All(peer => HasSentEntriesRecently(peer) ? prefersCopy : fetches.HasFailed(context.Now, peer)))
+            return false;
         if (context.Now < Times.Max(_notBefore, _givenUp.Until) || senders.Length == 0) return true;
         // The slow link may have been that sender's.
         if (senders.Length > 1) senders = Array.FindAll(senders, peer => peer != _givenUp.Sender);
@@ -171,7 +181,7 @@ internal sealed class StateTransfer(
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
-        if (_previous is not null && log.IsInSync) _previous = null;
+        if ((_isNew || _previous is not null) && log.IsInSync) (_isNew, _previous) = (false, null);
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
         if (transfer.Id != 0 && fetches.IsArriving(transfer.Donor, transfer.Mark))
@@ -221,6 +231,7 @@ internal sealed class StateTransfer(
 
     private void Begin(NodeId sender, Uid at)
     {
+        _isNew = false;
         fetches.ForgetFetches();
         fetches.ForgetCheckpoints();
         var resumed = _partial?.At == at && (_partial.After.Kind != StateKind.History || _partialFrom == sender)
@@ -239,8 +250,8 @@ internal sealed class StateTransfer(
         };
         context.Log(
             LogEvents.StateTransferStarted,
-            $"{context.Self} needs uid {log.Entries.Held.Contiguous.Next}, which its peers have truncated from their "
-            + $"journals, and copies the state at uid {at} from {sender} "
+            $"{context.Self} needs uid {log.Entries.Held.Contiguous.Next}, which {sender} has truncated from its "
+            + $"journal, and copies the state at uid {at} from {sender} "
             + $"instead{(resumed is null ? "" : ", resuming an earlier transfer")}");
         if (resumed is null && (_partial?.At ?? _previous) is { } lost)
         {

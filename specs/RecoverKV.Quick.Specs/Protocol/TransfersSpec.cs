@@ -316,6 +316,37 @@ public sealed class TransfersSpec
         Assert.InRange(kit.Now - begun, Ms(10_000), Ms(15_000));
     }
 
+    [Theory]
+    [InlineData(800, true)]
+    [InlineData(19, false)]
+    public void R10_a_new_replica_copies_a_checkpoint_that_covers_most_of_the_log_although_a_peer_has_the_entries(
+        long checkpoint, bool copies)
+    {
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2)), o => o, 1);
+        kit.Receive(1, new Commit(E(1), U(900))).Exactly(To(1, new Fetch(E(1), 1, Range(1, 900))));
+        var fetch = kit.Receive(1, new Entries(E(1), 1, [Batch(1, 1, 5)])).SentTo(2).OfType<Fetch>().Single();
+
+        var effects = kit.Receive(2, new Compacted(E(1), fetch.Id, U(checkpoint)));
+
+        Assert.Equal(copies, effects.SentTo(2).OfType<FetchState>().Any());
+        Assert.Equal(!copies, effects.SentTo(1).OfType<Fetch>().Any());
+    }
+
+    [Fact]
+    public void R10_a_new_replica_hears_all_peers_and_fetches_the_entries_if_the_copy_fails()
+    {
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2)), o => o, 1);
+        kit.Receive(1, new Commit(E(1), U(900)));
+        kit.Receive(1, new Compacted(E(1), 1, U(800))).Exactly(To(2, new Fetch(E(1), 2, Range(1, 900))));
+        var copy = kit.Receive(2, new Entries(E(1), 2, [Batch(1, 1, 5)])).SentTo(1).OfType<FetchState>().Single();
+        kit.Receive(1, Page(copy.Id, At("a")));
+        Take(kit, isWritten: false);
+
+        var effects = kit.WaitFor(e => Sends<Fetch>(e) || Sends<FetchState>(e));
+
+        Assert.Equal(U(6), effects.SentTo(2).OfType<Fetch>().Single().Range.First);
+    }
+
     [Fact]
     public void R10_what_could_not_be_written_is_tried_again_after_a_while_from_the_begin()
     {
