@@ -24,7 +24,7 @@ func bulkData(c *cluster) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, begun := c.usage(), time.Now()
+	before, written, begun := c.usage(), c.writtenBytes(), time.Now()
 	if _, err := measure(callers, count, func(ctx context.Context, i int) error {
 		_, err := clients[i%callers].Put(ctx, key(i), string(text[i:i+bulkValueBytes]))
 		return err
@@ -33,13 +33,16 @@ func bulkData(c *cluster) ([]figure, error) {
 	}
 	loaded := lower("Load"+title+" in puts of 15 kB, 16 callers (s)", time.Since(begun).Seconds())
 	loaded.cost = c.usagePer(float64(count), before)
+	c.settle()
+	written = (c.writtenBytes() - written) / float64(members*count*bulkValueBytes)
 	var largest int64
 	for i := 0; i < members; i++ {
 		if resident, _ := c.residentBytes(i); resident > largest {
 			largest = resident
 		}
 	}
-	figures := []figure{loaded, lower("Resident MB of the largest node afterwards", float64(largest)/1e6)}
+	figures := []figure{loaded, lower("Bytes that a node writes for each byte put", written),
+		lower("Resident MB of the largest node afterwards", float64(largest)/1e6)}
 	recovered, err := recoverData(c, title, count)
 	return append(figures, recovered...), err
 }

@@ -52,6 +52,15 @@ func (c *cluster) usagePer(count float64, earlier usage) usage {
 	return usage{(now.cpuMicroseconds - earlier.cpuMicroseconds) / count, (now.switches - earlier.switches) / count}
 }
 
+// writtenBytes is what all nodes have written to their files since their start.
+func (c *cluster) writtenBytes() (total float64) {
+	for _, process := range c.processes[:members] {
+		counters, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", process.Process.Pid))
+		total += sum(writtenLine, counters)
+	}
+	return total
+}
+
 // syncs is how often a node has synced its log since its start, on average; 0 if the store has no metrics.
 func (c *cluster) syncs() (mean float64, err error) {
 	for i := 0; i < members && c.kind != minimal; i++ {
