@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
@@ -61,7 +62,8 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     private LoadedCheckpoint LoadNow()
     {
         var begun = Stopwatch.GetTimestamp();
-        SqliteCheckpoint.MakeRoom(Store);
+        if (ReadOnlyDatabase.LogLength(Store) > 0)
+            SqliteCheckpoint.MakeRoom(Store, new Volume(Path.GetDirectoryName(Store)!).AvailableFreeSpace);
         using var file = CheckpointFile.TryOpen(Store);
         var state = NewState();
         file?.Load(state, Loaded);

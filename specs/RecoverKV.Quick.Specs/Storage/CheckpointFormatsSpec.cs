@@ -2,6 +2,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Checkpoints;
+using RecoverKV.Actors.Storage.Checkpoints.Sqlite;
 using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
@@ -167,6 +168,22 @@ public sealed class CheckpointFormatsSpec : CheckpointFileFixture
         File.WriteAllBytes(Store + "-wal", log);
         Assert.Equal(state.Totals, LoadAsNode().State.Totals);
         Assert.Equal([Store], Directory.GetFiles(Folder.Path));
+    }
+
+    [Theory]
+    [MemberData(nameof(Samples))]
+    public void On_a_nearly_full_volume_the_log_is_copied_into_the_file_to_make_room_for_the_conversion(string sample)
+    {
+        var log = LeaveLog(sample);
+        var totals = ReadUnchanged().Totals;
+
+        SqliteCheckpoint.MakeRoom(Store, freeBytes: 0);
+
+        Assert.Equal(0, ReadOnlyDatabase.LogLength(Store));
+        Assert.Equal(totals, LoadAsNode().State.Totals);
+        // A crash may keep the log that was copied.
+        File.WriteAllBytes(Store + "-wal", log);
+        Assert.Equal(totals, LoadAsNode().State.Totals);
     }
 
     [Fact]

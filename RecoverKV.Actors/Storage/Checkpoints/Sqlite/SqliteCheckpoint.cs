@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
 using Microsoft.Data.Sqlite;
-using RecoverKV.Actors.Common;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
@@ -40,10 +39,9 @@ internal sealed class SqliteCheckpoint(string path, SqliteConnection connection,
 
     /// <summary>Frees the space of a node's write-ahead log if the first checkpoint may not fit beside it. This is the
     /// only change that such a file gets, and nobody may be reading it.</summary>
-    public static void MakeRoom(string path)
+    public static void MakeRoom(string path, long freeBytes)
     {
-        var (log, volume) = (ReadOnlyDatabase.LogLength(path), new Volume(Path.GetDirectoryName(path)!));
-        if (log == 0 || volume.AvailableFreeSpace > new FileInfo(path).Length + log) return;
+        if (freeBytes > new FileInfo(path).Length + ReadOnlyDatabase.LogLength(path)) return;
         using (var current = PartFile.OpenIfCurrent(path))
             if (current is not null || JournalFile.WrongHeader(path) is not null) return;
         try
