@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Grpc.Core;
@@ -63,7 +64,7 @@ internal sealed class SnapshotService(Backend backend)
     private static RpcException Failed(StatusCode code, string reason) =>
         EtcdErrors.Other(code, $"the snapshot failed: {reason}");
 
-    // The file is read on one thread while another hashes and sends it.
+    // The file is read on one thread, hashed on another, and sent on a third.
     private static async Task SendAsync(
         long remaining, Action<Stream> write, Api.ResponseHeader header, Func<Api.SnapshotResponse, Task> send,
         CancellationToken cancellation)
@@ -78,12 +79,8 @@ internal sealed class SnapshotService(Backend backend)
             for (ReadResult read = default; !read.IsCompleted; pipe.Reader.AdvanceTo(read.Buffer.End))
             {
                 read = await pipe.Reader.ReadAsync(cancellation);
-                foreach (var blob in read.Buffer)
-                {
-                    hash.AppendData(blob.Span);
-                    remaining -= blob.Length;
-                    if (!blob.IsEmpty) await SendBlobAsync(blob);
-                }
+                var blobs = read.Buffer;
+                await Task.WhenAll(OwnThread.Run(() => Hash(blobs)), SendBlobsAsync(blobs));
             }
         }
         finally
@@ -94,6 +91,20 @@ internal sealed class SnapshotService(Backend backend)
 
         // As in etcd, the hash is a message of its own, and does not count as remaining.
         await SendBlobAsync(hash.GetHashAndReset());
+
+        void Hash(ReadOnlySequence<byte> blobs)
+        {
+            foreach (var blob in blobs) hash.AppendData(blob.Span);
+        }
+
+        async Task SendBlobsAsync(ReadOnlySequence<byte> blobs)
+        {
+            foreach (var blob in blobs)
+            {
+                remaining -= blob.Length;
+                if (!blob.IsEmpty) await SendBlobAsync(blob);
+            }
+        }
 
         Task SendBlobAsync(ReadOnlyMemory<byte> blob) =>
             send(new() { Header = header, RemainingBytes = (ulong)remaining, Blob = Responses.Bytes(blob) });

@@ -21,6 +21,9 @@ internal sealed class EtcdExport(PartFile file, StepReport report)
     // etcd's defaults.
     private const long Quota = 2L << 30, MaxRequestBytes = 1536 * 1024;
 
+    // Versions that are this close together in the file are read at once, up to the second size.
+    private const int MaxDistance = 4 * 1024, MaxRead = 64 * 1024;
+
     private readonly StateTotals _totals = file.Head.Totals;
     private readonly Dictionary<long, long> _newLeaseIds = [];
     private readonly Api.KeyValue _message = new();
@@ -29,7 +32,10 @@ internal sealed class EtcdExport(PartFile file, StepReport report)
     // In the order of KeyVersions, and in that of the database.
     private readonly List<Stored> _versions = [];
     private readonly List<Slot> _slots = [];
+
+    // The bytes of the file that were read last, and their position.
     private byte[] _buffer = [];
+    private (long Start, long End) _read;
 
     /// <summary>Replaces the password of the user root.</summary>
     public string? RootPassword { get; init; }
@@ -156,13 +162,24 @@ internal sealed class EtcdExport(PartFile file, StepReport report)
     {
         if (slot % 64 == 0) report("writing the keys", (double)slot / _slots.Count);
         ref var version = ref CollectionsMarshal.AsSpan(_versions)[_slots[slot].Index];
-        if (_buffer.Length < version.Length) _buffer = new byte[version.Length];
-        var stored = _buffer.AsMemory(0, version.Length);
-        file.Read(version.Position, stored.Span);
+        if (version.Position < _read.Start || version.Position + version.Length > _read.End) ReadFrom(slot);
+        var stored = _buffer.AsMemory((int)(version.Position - _read.Start), version.Length);
         MessageOf(stored.IsEmpty ? Probe : KeyVersions.Read(version.Kind, stored)).WriteTo(message);
         // Only the lease follows the value.
         var lease = _message.Lease == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(_message.Lease);
         version.ValueInDatabase = position + message.Length - lease - version.ValueLength;
+    }
+
+    private void ReadFrom(int slot)
+    {
+        var first = _versions[_slots[slot].Index];
+        var (start, end) = (first.Position, first.Position + first.Length);
+        while (++slot < _slots.Count && _versions[_slots[slot].Index] is var next
+            && next.Position - end is >= 0 and <= MaxDistance && next.Position + next.Length - start <= MaxRead)
+            end = next.Position + next.Length;
+        if (_buffer.Length < end - start) _buffer = new byte[Math.Max(end - start, MaxRead)];
+        file.Read(start, _buffer.AsSpan(0, (int)(end - start)));
+        _read = (start, end);
     }
 
     private Api.KeyValue MessageOf(in KeyRecord record)
