@@ -84,7 +84,11 @@ internal abstract record Effect
 
     /// <summary>R10: read the next parts of the checkpoint on the disk, which must be of the uid asked for, and hand
     /// them to <see cref="ReplicaCore.StateRead"/>.</summary>
-    internal sealed record ServeState(NodeId To, FetchState Request) : Effect;
+    internal sealed record ServeState(NodeId To, FetchState Request) : Effect
+    {
+        /// <summary>Set by the host if no clients would be delayed by a transfer at full speed.</summary>
+        public bool Hurries { get; init; }
+    }
 
     /// <summary>R10: write a part of the state that a peer sends beside the checkpoint, and report it with
     /// <see cref="ReplicaCore.StateTaken"/>; of the last one, that all of them together are what was

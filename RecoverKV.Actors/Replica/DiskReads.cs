@@ -67,10 +67,11 @@ internal sealed class DiskReads(
         _forPeers++;
         var request = serve.Request;
         var bytes = Math.Min(PeerPartBytes, core.RepairSource.BytesFor(request.MaxBytes));
-        OwnThread.Run(() => folder.Checkpoints.Read(
-                request.At, serve.To, file => file.Chunks(request.After, bytes).Take(1 + request.More).ToList(),
-                isLast: parts => parts[^1].Next is null))
+        OwnThread.Run(() => folder.Checkpoints.Read(request.At, serve.To, Read, parts => parts[^1].Next is null))
             .PipeTo(self, success: parts => new StateRead(serve, parts ?? []), failure: e => new Failed(e, true));
+
+        List<StateChunk> Read(CheckpointFile file) => [.. file.Chunks(request.After, bytes).Take(1 + request.More)
+            .SelectMany(chunk => request.JoinsParts ? chunk.Split() : [chunk])];
     }
 
     /// <summary>R10: reads a part of the checkpoint for a backup. Where too many read already, or none may, the client
@@ -115,7 +116,7 @@ internal sealed class DiskReads(
                 core.JournalRead(read.Effect, read.Facts);
                 break;
             case StateRead read:
-                core.StateRead(now, read.Effect, read.Parts);
+                core.StateRead(now, read.Effect with { Hurries = !load.IsPresent }, read.Parts);
                 break;
             case Failed failed:
                 log.Write(LogEvents.DiskReadFailed, failed.Cause, "Cannot read the requested data from disk");

@@ -8,14 +8,19 @@ namespace RecoverKV.Actors.Replica;
 /// may be in memory beside the replica's own state. Only the replica's actor uses it.</summary>
 internal sealed class StateReceiver(ReplicaCore core, IActorRef writer, ClientLoad load)
 {
+    // A new replica has fetched a few entries before its transfer begins.
+    private const long NearlyEmpty = 1024 * 1024;
+
     // The applied uid when the memory was last granted.
     private Uid? _grantedAt;
 
+    private long OwnBytes => core.State.Bytes + core.State.Keys.HistoryBytes + core.State.Sessions.HeldBytes;
+
     // An empty replica needs the memory anyway. Key spaces that share their node's memory would all count on the same
     // free part of it.
-    private long Memory => core.Applied == Uid.Zero ? long.MaxValue
+    private long Memory => OwnBytes < NearlyEmpty ? long.MaxValue
         : core.Space.Allowed is not null ? 0
-        : core.Space.MemoryQuota - core.State.Bytes - core.State.Keys.HistoryBytes - core.State.Sessions.HeldBytes;
+        : core.Space.MemoryQuota - OwnBytes;
 
     /// <summary>The memory of the incoming state.</summary>
     public long Bytes { get; private set; }
@@ -36,7 +41,7 @@ internal sealed class StateReceiver(ReplicaCore core, IActorRef writer, ClientLo
     /// <summary>Takes the memory back if the replica's own state grows, because it got the entries after all.</summary>
     public void Tick()
     {
-        if (_grantedAt is not { } at || at == core.Applied) return;
+        if (_grantedAt is not { } at || at == core.Applied || OwnBytes < NearlyEmpty) return;
         (_grantedAt, Bytes) = (null, 0);
         writer.Tell(new CheckpointWriter.Unload());
     }

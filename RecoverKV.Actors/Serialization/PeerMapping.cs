@@ -117,6 +117,7 @@ internal static class PeerMapping
             After = m.After is { } after ? StateCodec.ToProto(after) : null,
             More = m.More,
             MaxBytes = m.MaxBytes,
+            JoinsParts = m.JoinsParts,
             Taken = m.Taken + 1 ?? 0,
         },
         StatePage m => new Peer.StatePage
@@ -204,6 +205,7 @@ internal static class PeerMapping
         {
             More = m.More,
             MaxBytes = m.MaxBytes,
+            JoinsParts = m.JoinsParts,
             Taken = m.Taken == 0 ? null : m.Taken - 1,
         },
         "s" when Peer.StatePage.Parser.Parse(StateCodec.Bounded(body, Peer.StatePage.ChunkFieldNumber)) is var m =>

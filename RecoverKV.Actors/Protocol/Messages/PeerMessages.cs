@@ -261,6 +261,9 @@ internal sealed record FetchState(Epoch Epoch, long Id, Uid At, StateCursor? Aft
     /// <summary>The size of each response, unless a single record is larger; 0 lets the sender choose.</summary>
     public int MaxBytes { get; init; }
 
+    /// <summary>Whether each part may come in several smaller ones.</summary>
+    public bool JoinsParts { get; init; }
+
     /// <summary>With the id 0: the transfer has not ended, and this process has taken so many bytes of parts and
     /// missing entries.</summary>
     public long? Taken { get; init; }
@@ -276,7 +279,8 @@ internal sealed record StatePage(Epoch Epoch, long Id, StateChunk? Chunk) : Peer
     /// request's. Two responses to one request may be cut differently, and their ids keep them apart.</summary>
     public long NextId { get; init; }
 
-    /// <summary>Whether the sender's journal is nearing its limit, so that the receiver should not throttle.</summary>
+    /// <summary>Whether the receiver should not throttle, because the sender has no clients, or its journal is nearing
+    /// its limit.</summary>
     public bool IsUrgent { get; init; }
 
     /// <summary>With the id 0: always set, because 0.7.0 sends <see cref="FetchState.Taken"/> only then.</summary>

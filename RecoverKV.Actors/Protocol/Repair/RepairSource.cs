@@ -71,10 +71,11 @@ internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Rece
             Refuse(asked.To, asked.Request);
         }
 
+        var isUrgent = asked.Hurries || receivers.AreUrgent;
         for (var i = 0; i < parts.Count; i++)
         {
             var nextId = i + 1 < parts.Count ? -fetches.NextId() : 0;
-            context.Send(asked.To, page with { Chunk = parts[i], NextId = nextId, IsUrgent = receivers.AreUrgent });
+            context.Send(asked.To, page with { Chunk = parts[i], NextId = nextId, IsUrgent = isUrgent });
             receivers.Sent(asked.To, parts[i].Part.Bytes, isLastPart: parts[i].Next is null);
             page = page with { Id = nextId };
         }

@@ -37,7 +37,7 @@ internal sealed class StateTransfer(
     private Transfer? _transfer;
     private TimeSpan _startedAt;
 
-    // Whether it started without entries, and has neither been in sync nor begun a transfer since.
+    // Whether it started without entries or with a partial copy, and has not been in sync or begun a transfer since.
     private bool _isNew;
 
     // The incomplete copy on disk, and its sender; no sender if an earlier process wrote it.
@@ -63,7 +63,8 @@ internal sealed class StateTransfer(
     public FilledGap? CopiedGap { get; private set; }
 
     /// <summary>The replica starts.</summary>
-    public void Start() => (_startedAt, _isNew) = (context.Now, log.Entries.Held.Contiguous == Uid.Zero);
+    public void Start() =>
+        (_startedAt, _isNew) = (context.Now, log.Entries.Held.Contiguous == Uid.Zero || _partial is not null);
 
     /// <summary>An earlier process left an incomplete copy.</summary>
     public void Resume(TakenState partial) => _partial = partial;
@@ -98,7 +99,7 @@ internal sealed class StateTransfer(
         // The slow link may have been that sender's.
         if (senders.Length > 1) senders = Array.FindAll(senders, peer => peer != _givenUp.Sender);
         var sender = senders.FirstOrDefault(peer => CheckpointOf(peer) == _partial?.At, senders.MaxBy(CheckpointOf));
-        Begin(sender, CheckpointOf(sender)!.Value);
+        Begin(sender, CheckpointOf(sender)!.Value, isOptional: others.Any(HasSentEntriesRecently));
         return true;
     }
 
@@ -108,8 +109,7 @@ internal sealed class StateTransfer(
         if (_transfer is not { IsGivenUp: false, Id: not 0 } transfer || from != transfer.Donor) return;
         if (message.Id != transfer.Id)
         {
-            if (message.Id < 0 && transfer.Early.Count < 2 * context.Options.FetchesInFlight)
-                transfer.Early[message.Id] = message;
+            if (message.Id < 0) transfer.KeepEarly(message, context.Options);
             return;
         }
 
@@ -124,7 +124,7 @@ internal sealed class StateTransfer(
             return;
         }
 
-        transfer.Ahead.Enqueue(chunk);
+        transfer.Enqueue(chunk, context.Options.FetchBytes);
         (transfer.Received, transfer.IsUrgent) = (chunk.Next, message.IsUrgent);
         fetches.Taken += chunk.Part.Bytes;
         fetches.FlowFrom(from).Delivered(transfer.Mark, context.Now, chunk.Part.Bytes);
@@ -187,7 +187,7 @@ internal sealed class StateTransfer(
         if (transfer.Id != 0 && fetches.IsArriving(transfer.Donor, transfer.Mark))
             transfer.SilentSince = transfer.SentAt = context.Now;
         var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.Timing.FetchTimeout;
-        if (log.Contiguous >= transfer.At) Abandon();
+        if (log.Contiguous >= transfer.At || IsSlowDetour(transfer)) Abandon();
         // Without an open request, everything that has arrived waits for the disk.
         else if (transfer.Id == 0) return;
         else if (context.Now - transfer.SilentSince > timeout)
@@ -221,6 +221,11 @@ internal sealed class StateTransfer(
         else transfer.IsGivenUp = true;
     }
 
+    // The peer that has the entries may have a faster link than a sender with less than one response per timeout.
+    private bool IsSlowDetour(Transfer transfer) => transfer.IsOptional
+        && (context.Now - transfer.BegunAt) / context.Timing.FetchTimeout is > FirstPartTimeouts and var timeouts
+        && transfer.Bytes / timeouts < (long)context.Options.FetchesInFlight * context.Options.FetchBytes;
+
     // A peer that has the entries may only be late, and waiting costs less than a transfer. After a start from a
     // checkpoint, which may have been a peer's, every peer counts as having just sent entries.
     private bool HasSentEntriesRecently(NodeId peer)
@@ -229,7 +234,7 @@ internal sealed class StateTransfer(
         return context.Now - sentAt <= FirstPartTimeouts * context.Timing.FetchTimeout;
     }
 
-    private void Begin(NodeId sender, Uid at)
+    private void Begin(NodeId sender, Uid at, bool isOptional)
     {
         _isNew = false;
         fetches.ForgetFetches();
@@ -242,6 +247,7 @@ internal sealed class StateTransfer(
             Donor = sender,
             At = at,
             BegunAt = context.Now,
+            IsOptional = isOptional,
             SilentSince = context.Now,
             After = resumed?.After,
             Keys = resumed?.Keys ?? 0,
@@ -285,13 +291,14 @@ internal sealed class StateTransfer(
         transfer.SentAt = context.Now;
         var request = new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter);
         var bytes = fetches.FlowFrom(transfer.Donor).RequestBytes;
-        context.Send(transfer.Donor, request with { More = parts - 1, MaxBytes = bytes });
+        context.Send(transfer.Donor, request with { More = parts - 1, MaxBytes = bytes, JoinsParts = true });
     }
 
     private void Advance(Transfer transfer)
     {
-        if (transfer.Writing is null && transfer.Ahead.TryDequeue(out var chunk))
+        if (transfer is { Writing: null, Ahead: [var chunk, ..] })
         {
+            transfer.Ahead.RemoveAt(0);
             (transfer.Writing, transfer.Totals) = (chunk, chunk.Totals);
             context.Emit(new Effect.TakeState(transfer.At, transfer.After is null, chunk, transfer.IsUrgent));
         }

@@ -11,6 +11,9 @@ internal sealed class Transfer
     public required Uid At { get; init; }
     public required TimeSpan BegunAt { get; init; }
 
+    /// <summary>Whether another peer has the entries that the copy replaces.</summary>
+    public bool IsOptional { get; init; }
+
     /// <summary>What was there when it was resumed; null if it was not.</summary>
     public required TakenState? Before { get; init; }
 
@@ -32,7 +35,7 @@ internal sealed class Transfer
     public StateChunk? Writing { get; set; }
 
     /// <summary>The parts that wait for the disk, in order.</summary>
-    public Queue<StateChunk> Ahead { get; } = new();
+    public List<StateChunk> Ahead { get; } = [];
 
     /// <summary>The parts that have overtaken the one before them, by their ids.</summary>
     public Dictionary<long, StatePage> Early { get; } = [];
@@ -55,6 +58,25 @@ internal sealed class Transfer
     public double Share => Totals is { } totals && totals.Keys + totals.Changes is > 0 and var all
         ? (double)(Keys + Changes(After, totals)) / all
         : 0;
+
+    /// <summary>Keeps a part that has overtaken another, unless two full responses are waiting already.</summary>
+    public void KeepEarly(StatePage page, ProtocolOptions options)
+    {
+        const int PageBytes = 1024;
+        var most = 2L * options.FetchesInFlight;
+        if (Early.Count < most
+            || Early.Values.Sum(early => PageBytes + (early.Chunk?.Part.Bytes ?? 0)) < most * options.FetchBytes)
+            Early[page.Id] = page;
+    }
+
+    /// <summary>Queues a part for the disk. Keys join those before them, up to a size.</summary>
+    public void Enqueue(StateChunk chunk, long maxBytes)
+    {
+        if (Ahead is [.., { HasOnlyKeys: true } last] && chunk.HasOnlyKeys
+            && last.Part.Bytes + chunk.Part.Bytes <= maxBytes)
+            Ahead[^1] = last.With(chunk);
+        else Ahead.Add(chunk);
+    }
 
     public string Progress(TimeSpan now)
     {

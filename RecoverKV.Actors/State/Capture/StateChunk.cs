@@ -88,4 +88,31 @@ internal sealed record StateTotals(
 /// <param name="Part">The records.</param>
 /// <param name="Next">Where the next part begins; null if this is the last one.</param>
 /// <param name="Totals">The totals of the whole state.</param>
-internal sealed record StateChunk(StatePart Part, StateCursor? Next, StateTotals Totals);
+internal sealed record StateChunk(StatePart Part, StateCursor? Next, StateTotals Totals)
+{
+    private const int SmallBytes = 80 * 1024;
+
+    /// <summary>Whether it has keys, and nothing else.</summary>
+    public bool HasOnlyKeys => Next?.Kind == StateKind.Keys && Part.KeyCount > 0;
+
+    /// <summary>The same records in chunks that stay off the large object heap, if it has only rows. Akka.Remote copies
+    /// a message several times, and large copies would cause one full collection after another.</summary>
+    public IEnumerable<StateChunk> Split()
+    {
+        var (rows, from, bytes) = (Part.Rows, 0, 0L);
+        for (var i = 0; HasOnlyKeys && i < rows.Count; bytes += rows[i++].Records.Length)
+        {
+            if (i == from || bytes + rows[i].Records.Length <= SmallBytes) continue;
+            yield return new(new() { Rows = rows[from..i] }, new(StateKind.Keys, rows[i - 1].Last), Totals);
+            (from, bytes) = (i, 0);
+        }
+
+        yield return from == 0 ? this : this with { Part = new() { Rows = rows[from..] } };
+    }
+
+    /// <summary>Joins it with the chunk that follows. Both must have only keys.</summary>
+    public StateChunk With(StateChunk next) => next with
+    {
+        Part = new() { Keys = [.. Part.Keys, .. next.Part.Keys], Rows = [.. Part.Rows, .. next.Part.Rows] },
+    };
+}

@@ -67,7 +67,7 @@ internal readonly record struct LeaseRecord(long Id, long Granted, long TimeToLi
 internal sealed class StatePart
 {
     /// <summary>Single keys.</summary>
-    public List<KeyRecord> Keys { get; } = [];
+    public List<KeyRecord> Keys { get; init; } = [];
 
     /// <summary>Keys as a checkpoint stores them. These may take the place of <see cref="Keys"/>.</summary>
     public List<KeyRow> Rows { get; init; } = [];

@@ -81,7 +81,7 @@ public sealed class FlowControlSpec
         replica.Wait(500).Nothing();
         replica.Receive(1, new Compacted(E(1), 1, U(7)));
         replica.Receive(2, new Compacted(E(1), 2, U(7)))
-            .Exactly(To(1, new FetchState(E(1), 3, U(7), null) { MaxBytes = Small }));
+            .Exactly(To(1, new FetchState(E(1), 3, U(7), null) { MaxBytes = Small, JoinsParts = true }));
     }
 
     [Fact]

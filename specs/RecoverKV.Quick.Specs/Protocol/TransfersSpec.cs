@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.State.Capture;
 using RecoverKV.Simulation.Bugs;
 using RecoverKV.Specs.Protocol.Scripts;
 using static RecoverKV.Specs.Protocol.Given;
@@ -28,13 +29,22 @@ public sealed class TransfersSpec
     }
 
     private static Effect Asks(int node, long id, StateCursor? after, long at = 7, int more = 3) =>
-        To(node, new FetchState(E(1), id, U(at), after) { More = more });
+        To(node, new FetchState(E(1), id, U(at), after) { More = more, JoinsParts = true });
 
     private static StateCursor At(string key) => new(StateKind.Keys, System.Text.Encoding.UTF8.GetBytes(key));
 
     private static StateChunk Chunk(StateCursor? next) => new(new StatePart(), next, Totals);
 
     private static StatePage Page(long id, StateCursor? next) => new(E(1), id, Chunk(next));
+
+    private static IEnumerable<StatePage> Pages(List<StateChunk> response) =>
+        response.Select((chunk, i) => new StatePage(E(1), i == 0 ? 3 : -i, chunk) { NextId = -i - 1 });
+
+    private static KeyRow Row(char key, int valueBytes)
+    {
+        var bytes = new byte[KeyBlock.MaxNumbers + 1 + valueBytes];
+        return KeyRow.Of(bytes.AsMemory(0, KeyBlock.Write(bytes, [(byte)key], new byte[valueBytes], default)));
+    }
 
     private static Effect[] Take(CoreKit kit, bool isWritten = true)
     {
@@ -89,6 +99,38 @@ public sealed class TransfersSpec
 
         var written = effects.OfType<Effect.TakeState>().Select(take => (char)take.Chunk.Next!.Key.Span[0]);
         Script.Forbid("a garbled copy", string.Concat(written) != "abc");
+    }
+
+    [Theory]
+    [InlineData(200_000, 1, "aceg")]
+    [InlineData(30_000, 2, "bg")]
+    public void R10_rows_travel_in_small_messages_and_those_that_wait_for_the_disk_are_written_together(
+        int valueBytes, int rowsInMessage, string lastKeys)
+    {
+        var kit = Begun();
+        var rows = "abcdefg".Select(key => Row(key, valueBytes)).ToList();
+        var sent = new StateChunk(new StatePart { Rows = rows }, At("g"), Totals).Split().ToList();
+        Assert.Equal(rows.Chunk(rowsInMessage), sent.Select(chunk => chunk.Part.Rows.ToArray()));
+
+        Effect[] effects =
+            [.. Pages(sent).SelectMany(page => kit.Receive(1, page)), .. sent.SelectMany(_ => Take(kit))];
+
+        var written = effects.OfType<Effect.TakeState>().Select(take => take.Chunk).ToList();
+        Assert.Equal(rows, written.SelectMany(chunk => chunk.Part.Rows));
+        Assert.Equal(lastKeys, string.Concat(written.Select(chunk => (char)chunk.Next!.Key.Span[0])));
+    }
+
+    [Fact]
+    public void R10_many_small_messages_may_overtake_the_first()
+    {
+        var kit = Begun();
+        var rows = Enumerable.Range('0', 40).Select(key => Row((char)key, 50_000)).ToList();
+        var sent = new StateChunk(new StatePart { Rows = rows }, At("W"), Totals).Split().ToList();
+
+        Effect[] effects =
+            [.. Pages(sent).Reverse().SelectMany(page => kit.Receive(1, page)), .. sent.SelectMany(_ => Take(kit))];
+
+        Assert.Equal(rows, effects.OfType<Effect.TakeState>().SelectMany(take => take.Chunk.Part.Rows));
     }
 
     [Fact]
@@ -345,6 +387,22 @@ public sealed class TransfersSpec
         var effects = kit.WaitFor(e => Sends<Fetch>(e) || Sends<FetchState>(e));
 
         Assert.Equal(U(6), effects.SentTo(2).OfType<Fetch>().Single().Range.First);
+    }
+
+    [Fact]
+    public void R10_a_new_replica_returns_to_the_entries_if_the_link_of_its_sender_is_slow()
+    {
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2)), o => o, 1);
+        kit.Receive(1, new Commit(E(1), U(900)));
+        kit.Receive(1, new Compacted(E(1), 1, U(800)));
+        var copy = kit.Receive(2, new Entries(E(1), 2, [Batch(1, 1, 5)])).SentTo(1).OfType<FetchState>().Single();
+        kit.Receive(1, Page(copy.Id, At("a")));
+        Take(kit);
+        var begun = kit.Now;
+
+        kit.WaitFor(Sends<Fetch>, atMost: 12_000);
+
+        Assert.InRange(kit.Now - begun, Ms(10_000), Ms(11_000));
     }
 
     [Fact]

@@ -222,6 +222,7 @@ internal static class Generators
             {
                 More = (int)(i % 5),
                 MaxBytes = (int)(i % 1000),
+                JoinsParts = i % 2 == 0,
                 Taken = i % 3 == 0 ? null : i & 7,
             }),
         [typeof(StatePage)] = Gen.Select(

@@ -16,12 +16,18 @@ public sealed class StateReceiverSpec : TestKit
     [Fact]
     public void The_incoming_state_gets_what_the_replica_leaves_of_its_quota()
     {
-        var kit = CoreKit.Start(2, 3, Journal(View1(1, 2), Batch(1, 1, 300)));
+        var large = Batch(1, 301, 301) with { Requests = [Write(1, 301, Put("large", new string('v', 1_100_000)))] };
+        var kit = CoreKit.Start(2, 3, Journal(View1(1, 2), Batch(1, 1, 300), large));
         var receiver = new StateReceiver(kit.Core, TestActor, new ClientLoad());
         kit.Core.Grant(new(Quota, null));
         Assert.Equal(long.MaxValue, Granted());
 
+        // A few entries leave it nearly empty.
         kit.Receive(1, Beat(1, kit.Now, 300));
+        receiver.Tick();
+        Assert.Equal(long.MaxValue, Granted());
+
+        kit.Receive(1, Beat(1, kit.Now, 301));
         receiver.Tick();
         ExpectMsg<CheckpointWriter.Unload>();
         Assert.InRange(Granted(), Quota / 2, Quota - kit.Core.State.Bytes);
