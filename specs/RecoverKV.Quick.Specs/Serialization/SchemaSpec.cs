@@ -250,6 +250,7 @@ public class SchemaSpec
                     After = m.After is { } after ? ToSchema(after) : null,
                     More = m.More,
                     MaxBytes = m.MaxBytes,
+                    JoinsParts = m.JoinsParts,
                     Taken = m.Taken + 1 ?? 0,
                 };
             case StatePage m:
