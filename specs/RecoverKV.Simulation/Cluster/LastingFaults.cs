@@ -8,6 +8,7 @@ namespace RecoverKV.Simulation.Cluster;
 /// </summary>
 internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Action<SimulatedNode> heal)
 {
+    private const int LongQueue = 100;
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
 
     private readonly HashSet<SimulatedNode> _healed = [];
@@ -55,6 +56,8 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
     {
         var probe = new ProgressProbe(cluster, random.Fork());
         var limit = Recovery.Deadline(cluster);
+        var (committed, committedAt) = (cluster.Committed.Top, cluster.Scheduler.Now);
+        var twoQueues = committed + 2L * cluster.Scenario.Options.WaitingRequests;
         // The clients' load would queue up for ever in front of the probe.
         if (cluster.Scenario.LastingDelay is var delay && delay > TimeSpan.Zero)
             cluster.Scheduler.After(15 * delay, () => Array.ForEach(cluster.Clients, client => client.Finish()));
@@ -74,11 +77,19 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
                 throw new ViolationException("Any majority serves", $"{Names()} do not serve");
             probe.Try([.. cluster.Nodes.Where(_healed.Contains)]);
             cluster.RunUntil(cluster.Scheduler.Now + Slice);
+            if (cluster.Committed.Top == committed) continue;
+            // With tiny batches, the writes in front of each of the probe's two can take longer than any recovery.
+            if (committed < twoQueues && cluster.Nodes.Any(HasLongQueue))
+                limit += Times.Min(cluster.Scheduler.Now - committedAt, cluster.Scenario.Options.ResendInterval);
+            (committed, committedAt) = (cluster.Committed.Top, cluster.Scheduler.Now);
         }
 
         _hasEnded = true;
         foreach (var node in cluster.Nodes) SlowDown(node, default);
     }
+
+    private bool HasLongQueue(SimulatedNode node) =>
+        node.Sequencer?.Sequencer.LastQueued?.Value - cluster.Committed.Top >= LongQueue;
 
     /// <summary>A view that changes the members needs both majorities, and so do the elections after it.</summary>
     public bool IsMajority(ICollection<SimulatedNode> nodes)
