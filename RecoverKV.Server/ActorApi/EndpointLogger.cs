@@ -23,6 +23,9 @@ internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILogg
             if (text.Contains("for non-local recipient", StringComparison.Ordinal)
                 || text.StartsWith("Deserialization failed", StringComparison.Ordinal))
                 warnings.Add(LogEvents.ClientMessageDropped, text);
+            // Akka throws for a path that it cannot parse, and then ends that client's association.
+            else if (e is Error { Cause.Message: "Error while decoding incoming Akka PDU" })
+                warnings.Add(LogEvents.ClientDisconnected, "Closed a connection that sent a malformed envelope.");
             else if (e is Error { Cause: { } cause } && !StderrLogger.IsAboutConnections(e))
                 connections.Errors.Report(e.LogSource, cause);
             else if (e is Error && !StderrLogger.IsAboutConnections(e))

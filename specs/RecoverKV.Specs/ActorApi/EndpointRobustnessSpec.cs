@@ -164,6 +164,18 @@ public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_path_that_is_no_actor_path_is_a_warning_about_its_client()
+    {
+        using var client = await ConnectAsync();
+
+        await SendAsync(client, To("no path", Payload(StoreSerializer.Id, "Q", Encode(new Get("k")))));
+
+        await Poll.UntilAsync(() => Task.FromResult(_node.Log.Count > 0), ServingNode.Limit);
+        Assert.Contains("malformed envelope", _node.Log.First(), StringComparison.Ordinal);
+        await AssertServingAsync();
+    }
+
+    [Fact]
     public async Task The_node_never_connects_to_a_sender_and_closes_a_client_that_reads_nothing()
     {
         using var claimed = new TcpListener(IPAddress.Loopback, 0);
