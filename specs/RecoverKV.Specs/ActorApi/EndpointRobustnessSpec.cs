@@ -170,7 +170,7 @@ public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
 
         await SendAsync(client, To("no path", Payload(StoreSerializer.Id, "Q", Encode(new Get("k")))));
 
-        await Poll.UntilAsync(() => Task.FromResult(_node.Log.Count > 0), ServingNode.Limit);
+        await Poll.UntilAsync(() => Task.FromResult(!_node.Log.IsEmpty), ServingNode.Limit);
         Assert.Contains("malformed envelope", _node.Log.First(), StringComparison.Ordinal);
         await AssertServingAsync();
     }
