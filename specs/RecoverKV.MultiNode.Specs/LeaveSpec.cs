@@ -42,9 +42,14 @@ public sealed class LeaveSpec : MultiNodeSpec
         const int Writes = 3000, Few = 100;
         var cluster = await StartClusterAsync(3, $"recoverkv.checkpoint.writes = {10 * Few}");
         var session = await TestSession.OpenAsync(cluster);
-        await Parallel.ForEachAsync(
-            Enumerable.Range(0, Writes), new ParallelOptions { MaxDegreeOfParallelism = 64 },
-            async (_, _) => await session.WriteAsync(new WriteOperation(OperationKind.Delete, "absent", default)));
+        // Responses that the session keeps would make the state large, and a checkpoint of it slower than the replay.
+        foreach (var writes in Enumerable.Range(0, Writes).Chunk(64))
+        {
+            await Task.WhenAll(
+                writes.Select(_ => session.WriteAsync(new WriteOperation(OperationKind.Delete, "absent", default))));
+            session.Release();
+        }
+
         // At once it may be in the midst of one that was begun before the last writes.
         if (!atOnce) await cluster.AssertAllEqualAsync();
         var leading = await cluster.SequencerAsync();

@@ -9,7 +9,7 @@ internal sealed class TestSession
 {
     private static long s_nonce = 1L << 40;
     private readonly TestCluster _cluster;
-    private long _lastNumber;
+    private long _lastNumber, _lowWater = 1;
     private volatile string? _answered;
 
     private TestSession(TestCluster cluster) => _cluster = cluster;
@@ -27,11 +27,16 @@ internal sealed class TestSession
 
     /// <summary>The next request of this session.</summary>
     public WriteRequest Next(params WriteOperation[] operations) =>
-        WriteRequestCodec.Create(Id, Interlocked.Increment(ref _lastNumber), 1, operations, returnPrevious: true);
+        WriteRequestCodec.Create(
+            Id, Interlocked.Increment(ref _lastNumber), _lowWater, operations, returnPrevious: true);
 
     /// <summary>The next request of this session: a command.</summary>
     public WriteRequest Next(Command command) =>
-        WriteRequestCodec.Create(Id, Interlocked.Increment(ref _lastNumber), 1, [], command: command);
+        WriteRequestCodec.Create(Id, Interlocked.Increment(ref _lastNumber), _lowWater, [], command: command);
+
+    /// <summary>Lets the nodes drop the responses so far, as a client does that has received them. No request may be in
+    /// flight.</summary>
+    public void Release() => _lowWater = _lastNumber + 1;
 
     /// <summary>Writes to a key of its own and keeps the ledger.</summary>
     public async Task<long> PutAsync(Key key, byte[] value, IReadOnlyList<TestNode>? via = null)
