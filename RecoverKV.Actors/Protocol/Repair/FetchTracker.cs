@@ -33,7 +33,8 @@ internal sealed class FetchTracker(ProtocolContext context)
     private long _id = context.Options.Run & IdsOfARun;
     private int _nextPeer;
 
-    // The mean size of the last entries; 0 before the first.
+    // The mean size of the last entries; 0 before the first. It falls only by half at a time. A few small entries would
+    // otherwise make one fetch span the whole gap, and the next ones take the link for entries far above it.
     private long _entryBytes;
 
     private sealed record OpenFetch(NodeId Peer, UidRange Range, FlowMark Mark)
@@ -143,7 +144,8 @@ internal sealed class FetchTracker(ProtocolContext context)
             return null;
         if (answer.CountBytes() is > 0 and var bytes)
         {
-            _entryBytes = Math.Max(1, bytes / answer.Batches.Sum(batch => batch.Requests.Count));
+            var mean = Math.Max(1, bytes / answer.Batches.Sum(batch => batch.Requests.Count));
+            _entryBytes = Math.Max(mean, _entryBytes / 2);
             FlowFrom(peer).Delivered(fetch.Mark, context.Now, bytes);
         }
 

@@ -182,7 +182,8 @@ internal sealed class Receivers(ProtocolContext context, ReplicaLog log, Checkpo
         if (peer.Rates == default) peer.Measure(context.Now, Written);
         var node = peer.Member.Node;
         var pause = _pauses.TryGetValue(node, out var last) && context.Now - last.End < Forgotten * Timeout
-            ? Times.Min(2 * last.Length, MaxPause * Timeout)
+            // A peer that restarts from a copy forgets its pause, and has not failed anew.
+            ? Times.Min((context.Now < last.End ? 1 : 2) * last.Length, MaxPause * Timeout)
             : FirstPause * Timeout;
         _pauses[node] = (pause, context.Now + pause);
         (peer.RetryAt, peer.QueriedAt) = (context.Now + pause, Times.Never);

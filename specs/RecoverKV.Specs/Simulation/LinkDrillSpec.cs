@@ -16,6 +16,8 @@ public sealed class LinkDrillSpec
     [InlineData(1417, "Returning, Rate = 125000, Load = 0.8, ValueBytes = 100000")] // The link has no time to spare.
     [InlineData(6473, "Sequencer, Rate = 500000, Load = 5, ValueBytes = 1000000")] // Large values hide the link's rate.
     [InlineData(15049, "Returning, Rate = 125000, Load = 0.8, ValueBytes = 100000")] // A survey takes the spare time.
+    [InlineData(15337, "Returning, Rate = 1000000, Load = 0.8")] // Fetches far above the gap take half of the link.
+    [InlineData(15369, "Returning, Rate = 125000, Load = 5")] // The pause doubles although the peer has not paused.
     public void A_slow_link_costs_the_others_little(int seed, string plan)
     {
         var scenario = Scenario.Draw((ulong)seed) with { SkipsRun = true };
