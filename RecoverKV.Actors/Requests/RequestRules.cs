@@ -72,6 +72,9 @@ internal static class RequestRules
     private static readonly RequestRule NoRequest =
         For<IClientMessage>(needs: _ => Requirement.Unknown, servedWhileClosed: _ => true, refusal: null);
 
+    /// <summary>The types of all requests.</summary>
+    public static IEnumerable<Type> Types => Rules.Select(rule => rule.Type);
+
     public static Requirement Needs(this IClientMessage request) => Of(request).Needs(request);
 
     /// <summary>The requirement of a client's write with this command; null stands for operations on keys.</summary>

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.RegularExpressions;
+using RecoverKV.Chaos.Heap.Requests;
 
 namespace RecoverKV.Chaos.Heap;
 
-/// <summary><c>heap --seeds 1..200</c></summary>
+/// <summary><c>heap --seeds 1..200</c>, and <c>heap --requests --seeds 1..24</c></summary>
 internal static class HeapCommand
 {
     public static Command Create()
@@ -20,14 +22,21 @@ internal static class HeapCommand
                 return parsed;
             },
         };
-        var port = new Option<int>("--port") { Description = "The first of three ports. Default: any that are free." };
+        var port = new Option<int>("--port") { Description = "The first of seven ports. Default: any that are free." };
         var noProbe = new Option<bool>("--no-probe") { Description = "For a program without the heap probe: 0.6.0." };
         var noCgroups = new Option<bool>("--no-cgroups") { Description = "Use memory-limit in place of cgroups." };
         var verbose = new Option<bool>("--verbose") { Description = "Print each phase, and the heaps after it." };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only print what the seeds draw." };
+        var requests = new Option<bool>("--requests") { Description = "Flood a full node with each method in turn." };
+        var methods = new Option<string>("--methods") { Description = "A pattern of their names. Default: all." };
+        var seconds = new Option<double>("--seconds")
+        {
+            Description = "How long each flood lasts before the heap is probed.",
+            DefaultValueFactory = _ => 2,
+        };
         var command = new Command("heap", "Fills nodes, removes their data, and compares their heap with its account.")
         {
-            seeds, port, noProbe, noCgroups, verbose, dryRun,
+            seeds, port, noProbe, noCgroups, verbose, dryRun, requests, methods, seconds,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -35,24 +44,34 @@ internal static class HeapCommand
                 !parsed.GetValue(noProbe), !parsed.GetValue(noCgroups), parsed.GetValue(port),
                 parsed.GetValue(verbose) ? line => Console.WriteLine($"  {line}") : null);
             var (all, failed) = (parsed.GetRequiredValue(seeds), 0);
-            foreach (var plan in all.Select(seed => new HeapPlan(seed)))
+            foreach (var seed in all)
             {
-                Console.WriteLine($"seed {plan.Seed}: {plan}");
-                if (!parsed.GetValue(dryRun) && !await PassesAsync(plan, options, cancellation)) failed++;
+                var floods = parsed.GetValue(requests);
+                Console.WriteLine($"seed {seed}: {(floods ? (object)new FloodPlan(seed) : new HeapPlan(seed))}");
+                if (parsed.GetValue(dryRun)) continue;
+                var run = floods ? FloodAsync(seed) : HeapRun.RunAsync(new HeapPlan(seed), options, cancellation);
+                if (!await PassesAsync(run, cancellation)) failed++;
                 if (cancellation.IsCancellationRequested) return 130;
             }
 
             if (!parsed.GetValue(dryRun)) Console.WriteLine($"{all.Length} seeds, {failed} failed");
             return failed == 0 ? 0 : 1;
+
+            async Task<HeapResult> FloodAsync(int seed)
+            {
+                await using var run = new FloodRun(new FloodPlan(seed), options, cancellation);
+                var chosen = FloodedMethod.All().Where(it => Regex.IsMatch(it.Name, parsed.GetValue(methods) ?? ""));
+                return await run.RunAsync([.. chosen], TimeSpan.FromSeconds(parsed.GetValue(seconds)));
+            }
         });
         return command;
     }
 
-    private static async Task<bool> PassesAsync(HeapPlan plan, HeapOptions options, CancellationToken cancellation)
+    private static async Task<bool> PassesAsync(Task<HeapResult> run, CancellationToken cancellation)
     {
         try
         {
-            var (summary, violations) = await HeapRun.RunAsync(plan, options, cancellation);
+            var (summary, violations) = await run;
             Console.WriteLine($"  {(violations.Count == 0 ? "ok" : "FAILED")}: {summary}");
             foreach (var violation in violations) Console.WriteLine($"  VIOLATION: {violation}");
             return violations.Count == 0;

@@ -13,9 +13,9 @@ internal sealed record HeapReading(string Place, string Line)
 
     public long Account => Field("account");
 
-    /// <summary>What is wrong with it; null if nothing is.</summary>
-    public string? Violation =>
-        Live > Account ? $"the live heap exceeds the account: {this}"
+    /// <summary>What is wrong with it, if the live heap may exceed the account by so much; or null.</summary>
+    public string? ViolationBeyond(long bytes) =>
+        Live > Account + bytes ? $"the live heap exceeds the account: {this}"
         : Account > Field("limit") ? $"the account exceeds the heap limit: {this}"
         : null;
 
@@ -38,15 +38,13 @@ internal sealed partial class HeapNode : IAsyncDisposable
     /// <param name="index">Its place among <paramref name="members"/>.</param>
     /// <param name="members">The addresses of all nodes.</param>
     /// <param name="folder">The directory of the run.</param>
-    /// <param name="plan">Gives its memory, which several key spaces overbook.</param>
-    /// <param name="hasCgroup">Whether a cgroup enforces the limit.</param>
+    /// <param name="settings">Its memory limit, and any other settings.</param>
+    /// <param name="cgroupMiB">The limit of its cgroup; null for none.</param>
     /// <param name="fail">Called if it exits by itself, or logs a lack of memory.</param>
-    public HeapNode(int index, string[] members, string folder, HeapPlan plan, bool hasCgroup, Action<string> fail)
+    public HeapNode(int index, string[] members, string folder, string settings, int? cgroupMiB, Action<string> fail)
     {
         (Name, _fail) = ($"n{index}", fail);
         _files = Path.Combine(folder, Name);
-        // With auto, nodes on one host would each take only a share of their own cgroup.
-        var limit = hasCgroup && plan.Nodes == 1 ? "auto" : $"{plan.LimitMiB}MiB";
         File.WriteAllText($"{_files}.conf", $$"""
             recoverkv {
               node = {{Name}}
@@ -54,11 +52,10 @@ internal sealed partial class HeapNode : IAsyncDisposable
               data = "{{_files.Replace('\\', '/')}}"
               durability = os
               log-level = INFO
-              memory-limit = {{limit}}
-              overbook.memory = {{(plan.Spaces > 1 ? 4 : 1)}}
+              {{settings}}
             }
             """);
-        if (hasCgroup) _cgroup = new MemoryCgroup($"{Path.GetFileName(folder)}-{Name}", (long)plan.LimitMiB << 20);
+        if (cgroupMiB is { } limit) _cgroup = new MemoryCgroup($"{Path.GetFileName(folder)}-{Name}", (long)limit << 20);
     }
 
     public string Name { get; }

@@ -88,8 +88,11 @@ internal sealed class HeapRun : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        for (var i = 0; i < _plan.Nodes; i++)
-            _nodes.Add(new HeapNode(i, _contacts, _folder, _plan, _plan.HasCgroup && _options.Cgroups, Fail));
+        int? cgroup = _plan.HasCgroup && _options.Cgroups ? _plan.LimitMiB : null;
+        // With auto, nodes on one host would each take only a share of their own cgroup.
+        var limit = cgroup is not null && _plan.Nodes == 1 ? "auto" : $"{_plan.LimitMiB}MiB";
+        var settings = $"memory-limit = {limit}, overbook.memory = {(_plan.Spaces > 1 ? 4 : 1)}";
+        for (var i = 0; i < _plan.Nodes; i++) _nodes.Add(new HeapNode(i, _contacts, _folder, settings, cgroup, Fail));
         await PhaseAsync("start", StartAsync);
         await PhaseAsync("spaces, leases, watches and users", PrepareAsync);
         if (_plan.Sessions > 0) await PhaseAsync("sessions", _clients.RunJobsAsync);
@@ -146,7 +149,7 @@ internal sealed class HeapRun : IAsyncDisposable
     {
         var reading = await node.ProbeAsync(_phase, _end.Token);
         _options.Trace?.Invoke($"  {reading}");
-        if (reading.Violation is not { } violation) return reading;
+        if (reading.ViolationBeyond(0) is not { } violation) return reading;
         // The second reading only shows whether the excess lasts.
         await Task.Delay(TimeSpan.FromSeconds(3), _end.Token);
         _violations.Enqueue($"{violation}; {await node.ProbeAsync("3 s later", _end.Token)}");

@@ -14,7 +14,13 @@ internal static class Patience
 
     /// <exception cref="TimeoutException">The condition did not come true.</exception>
     public static Task UntilAsync(string what, Func<Task<bool>> condition, CancellationToken cancellation) =>
-        Poll.UntilAsync(() => condition().WaitAsync(cancellation), Limit, what);
+        Poll.UntilAsync(
+            () =>
+            {
+                cancellation.ThrowIfCancellationRequested();
+                return condition().WaitAsync(cancellation);
+            },
+            Limit, what);
 
     /// <summary>Returns false if the store is full.</summary>
     public static async Task<bool> IsAcceptedAsync(Task write)
