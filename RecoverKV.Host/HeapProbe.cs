@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Collection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server;
 
@@ -27,7 +28,7 @@ internal static class HeapProbe
             MemoryFigures[] around = [before, server.Spaces.Host.Memory.Figures];
             var account = around.MaxBy(figures => figures.Used)!;
             var parts = string.Join(' ', account.Parts.Select(part => $"{part.Name}={part.Bytes}"));
-            var limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+            var limit = GarbageCollector.HeapLimit;
             await File.AppendAllTextAsync($"{path}.log", $"live={live} account={account.Used} limit={limit} {parts}\n");
             File.Delete(path);
         }

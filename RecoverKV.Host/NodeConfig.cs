@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
+using RecoverKV.Actors.Collection;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.Native;
 
@@ -46,7 +47,7 @@ internal static partial class NodeConfig
         var config = NodeSettings.Parse(text, environment);
         MisplacedSettings.Refuse(text, config, report);
         foreach (var setting in settings) config = ParseSetting(setting, environment).WithFallback(config);
-        var loaded = NodeSettings.LoadOn(MemoryBudget.Machine, config, report);
+        var loaded = NodeSettings.LoadOn(GarbageCollector.Machine, config, report);
         NamedTypes.Check(loaded.AkkaOverrides, report);
         return loaded;
     }

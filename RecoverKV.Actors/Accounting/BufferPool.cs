@@ -2,13 +2,14 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Accounting;
 
-/// <summary>The one budget on which all buffers of a node draw. Each use has a floor that it gets while the pool is
-/// empty, so that none can stall another. Thread-safe once all uses are added.</summary>
+/// <summary>The one budget on which the buffers of all key spaces of a node draw. Each use gets its floor while the
+/// pool is empty, so that none can stall another. Thread-safe once all uses are added.</summary>
 /// <param name="bytes">Its size until a <see cref="MemoryAccount"/> sets one.</param>
 internal sealed class BufferPool(long bytes)
 {
-    private readonly List<ByteBudget> _uses = [], _lasting = [];
+    private readonly Dictionary<Use, ByteBudget> _uses = [];
 
+    /// <summary>The whole. The connections to peers, which are never refused, count only here.</summary>
     public ByteBudget Budget { get; } = new(bytes);
 
     /// <summary>What is taken, and what the floors may still take.</summary>
@@ -17,7 +18,7 @@ internal sealed class BufferPool(long bytes)
         get
         {
             var committed = Budget.Taken;
-            foreach (var use in _uses) committed += Math.Max(0, use.Floor!.Value - use.Taken);
+            foreach (var use in _uses.Values) committed += Math.Max(0, use.Floor!.Value - use.Taken);
             return committed;
         }
     }
@@ -28,15 +29,18 @@ internal sealed class BufferPool(long bytes)
         get
         {
             var lasting = 0L;
-            foreach (var use in _lasting) lasting += Math.Max(0, use.Taken - use.Floor!.Value);
+            foreach (var (use, budget) in _uses)
+                if (use >= Use.Watches) lasting += Math.Max(0, budget.Taken - budget.Floor!.Value);
             return lasting;
         }
     }
 
-    public ByteBudget AddUse(long limit, long floor, bool isLasting)
-    {
-        _uses.Add(new ByteBudget(limit, Budget) { Floor = floor });
-        if (isLasting) _lasting.Add(_uses[^1]);
-        return _uses[^1];
-    }
+    /// <summary>What etcd's snapshots hold. However slow their readers are, no write waits or is refused for
+    /// it.</summary>
+    public long Snapshots => _uses.GetValueOrDefault(Use.Snapshots)?.Taken ?? 0;
+
+    public ByteBudget this[Use use] => _uses[use];
+
+    /// <summary>One key space may have the whole cap, and must leave something for the others.</summary>
+    public void Add(Use use, long floor, long cap) => _uses[use] = new(cap + cap / 2, Budget) { Floor = floor };
 }

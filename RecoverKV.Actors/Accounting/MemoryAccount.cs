@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Collection;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
@@ -27,7 +28,12 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
 
     private readonly HashSet<MemoryClaim> _claims = [];
     private readonly Lock _gate = new();
-    private MemorySums _sums;
+
+    // The sums over all claims, so that a report costs the same with thousands of them. The garbage is what a claim
+    // holds beyond the data that it needs. The last two count only running replicas.
+    private MemoryUse _sums;
+    private long _garbage, _stored, _sharedData;
+    private int _replicas;
 
     // To what the key histories must shrink, once, so that a stopped replica fits.
     private long? _historyToResume;
@@ -35,11 +41,14 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     /// <summary>The heap limit of the process, which may be above the node's. Stored data opens up to it.</summary>
     public long ProcessHeap { get; init; } = limits.Heap;
 
+    /// <summary>Is checked while a replica loads its data.</summary>
+    public GarbageCollector? Collector { get; init; }
+
     /// <summary>The configured quota of the default space, which it has to itself; null if it shares.</summary>
     public long? OwnQuota { get; init; }
 
     /// <summary>Whether a replica of an additional key space runs.</summary>
-    public bool HasReplicas => _sums.Replicas > 0;
+    public bool HasReplicas => _replicas > 0;
 
     /// <summary>What the quotas of the key spaces share.</summary>
     public long SharedLimit => Math.Max(0, limits.Quota - (OwnQuota ?? 0));
@@ -49,7 +58,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     {
         get
         {
-            lock (_gate) return _sums.Shared + _sums.Replicas * limits.BusyReplica;
+            lock (_gate) return _sharedData + _replicas * limits.BusyReplica;
         }
     }
 
@@ -70,26 +79,27 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
             lock (_gate)
             {
                 return new MemoryFigures(
-                    limits.Total, limits.Process + _sums.Replicas * limits.Replica, _sums.HeldData, _sums.History,
-                    _sums.Results, _sums.Log, _sums.Incoming, _sums.Queues + _sums.Watches + buffers.Budget.Taken);
+                    limits.Total, limits.Process + _replicas * limits.Replica, _sums.HeldData - _sums.Incoming,
+                    _sums.History, _sums.Results, _sums.Log, _sums.Incoming,
+                    _sums.Queues + _sums.Watches + buffers.Budget.Taken);
             }
         }
     }
 
     // Connections and watches do not give way, so data cannot grow into their memory.
     private long DataFree => MemoryLimits.DataIn(
-        limits.DataRoom - _sums.NeededData - _sums.Incoming - _sums.Replicas * limits.BusyReplica - _sums.Watches
+        limits.DataRoom - _sums.NeededData - _replicas * limits.BusyReplica - _sums.Watches
         - buffers.Lasting);
 
     // What the replicas hold apart from their key histories and queues, if their data grows to what it needs.
     private long Committed =>
-        _sums.LargestData + _sums.Incoming + _sums.Results + _sums.Watches + _sums.Replicas * limits.Replica;
+        _sums.NeededData + _garbage + _sums.Results + _sums.Watches + _replicas * limits.Replica;
 
     // What is left of the total for the key histories.
     private long HistoryRoom =>
         limits.Total - limits.Process - Committed - _sums.Log - _sums.Queues - buffers.Committed;
 
-    private long Stored => _sums.Stored + _claims.Count * limits.Replica;
+    private long Stored => _stored + _claims.Count * limits.Replica;
 
     /// <summary>The claim of a replica that opens its files.</summary>
     /// <param name="evicted">Is called if it must stop for the default space. It must not block.</param>
@@ -128,6 +138,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     internal void Loaded(MemoryClaim claim, MemoryUse use)
     {
         lock (_gate) Report(claim, use with { IsInSync = false });
+        Collector?.Check();
     }
 
     /// <inheritdoc cref="MemoryClaim.Hold"/>
@@ -139,7 +150,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
             var excess = _sums.History - HistoryRoom;
             // Sessions are never refused. The last of the histories makes room for as many as all spaces can have.
             var drains = use.Compactable > MinHistory / 8 || use.Queues > limits.Unit / 4
-                || buffers.Committed - limits.Floors - buffers.Lasting >= excess;
+                || buffers.Committed - limits.Floors - buffers.Lasting - buffers.Snapshots >= excess;
             var (granted, allowed) = Allow(claim, quota, hasServed);
             return new MemoryGrant(granted, allowed)
             {
@@ -171,7 +182,12 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
 
     private void Count(MemoryClaim claim, int sign)
     {
-        _sums = _sums.Plus(claim, sign);
+        var use = claim.Use;
+        _sums = _sums.Plus(use, sign);
+        _garbage += sign * Math.Max(0, use.HeldData - use.NeededData);
+        _stored += sign * claim.Stored;
+        if (claim is { IsRunning: true, IsShared: true }) _sharedData += sign * use.Data;
+        if (claim is { IsRunning: true, IsDefault: false }) _replicas += sign;
         if (sign < 0 && _claims.Contains(claim)) return;
         buffers.Budget.Resize(Math.Max(
             0,
@@ -184,7 +200,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         if (claim.IsStopped || !_claims.Contains(claim)) throw Shortage(claim);
         Count(claim, -1);
         claim.Use = use;
-        if (use.IsInSync || !claim.IsOpened) claim.Settled = use.Stored;
+        if (use.IsInSync || !claim.IsOpened) claim.StoredBefore = use.Stored - use.Incoming;
         claim.IsOpened |= isRunning;
         claim.IsRunning |= isRunning;
         if (hasServed) claim.Reserved = 0;
@@ -197,14 +213,14 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     // about its size at that moment.
     private (long Quota, long? Allowed) Allow(MemoryClaim claim, long quota, bool hasServed)
     {
-        var isShared = claim.IsShared && _sums.Replicas > 0;
+        var isShared = claim.IsShared && _replicas > 0;
         var free = isShared ? SharedFree : Math.Max(0, DataFree);
-        var baseline = claim.Baseline.Update(claim.Data, isShort: free == 0, hasServed);
+        var baseline = claim.Baseline.Update(claim.Use.Data, isShort: free == 0, hasServed);
         if (isShared && claim.IsDefault) quota = claim.KeepWritable(quota, 16 * limits.Unit, hasServed);
         if (baseline + free >= quota) return (quota, isShared ? quota : null);
         // A put is admitted as if its key were new, so a space needs the slack to overwrite its values. The free memory
         // is rounded down, so that small writes of other spaces seldom change the status of an idle one.
-        var slack = Math.Clamp(SharedLimit / 8 / (_sums.Replicas + 1), limits.Unit / 4, 2 * limits.Unit);
+        var slack = Math.Clamp(SharedLimit / 8 / (_replicas + 1), limits.Unit / 4, 2 * limits.Unit);
         return (quota, Math.Min(quota, baseline + free - free % (slack / 2) + slack));
     }
 
@@ -222,14 +238,14 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
 
     private void StopWhatDoesNotFit(MemoryClaim claim)
     {
-        claim.IsStopped = Exceeds(claim, claim.IsDefault ? claim.Counted + limits.Replica : Stored);
+        claim.IsStopped = Exceeds(claim, claim.IsDefault ? claim.Stored + limits.Replica : Stored);
         if (!claim.IsDefault || claim.IsStopped || !Exceeds(claim, Stored)) return;
         var others = _claims.Where(other => other != claim && !other.IsStopped)
-            .OrderBy(other => other.Use.IsInSync).ThenByDescending(other => other.Counted).ToList();
-        var left = others.Append(claim).Sum(one => one.Counted + limits.Replica);
+            .OrderBy(other => other.Use.IsInSync).ThenByDescending(other => other.Stored).ToList();
+        var left = others.Append(claim).Sum(one => one.Stored + limits.Replica);
         foreach (var other in others.TakeWhile(_ => Exceeds(claim, left)))
         {
-            (other.IsStopped, left) = (true, left - other.Counted - limits.Replica);
+            (other.IsStopped, left) = (true, left - other.Stored - limits.Replica);
             other.Evicted?.Invoke();
         }
     }
@@ -239,16 +255,16 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     private bool Exceeds(MemoryClaim claim, long total)
     {
         var heap = ProcessHeap - Math.Max(24 * limits.Unit, ProcessHeap / 32);
-        var (ceiling, settled) = claim.IsDefault
-            ? (Math.Max(limits.Ceiling, heap / 8 * 7), Math.Max(claim.Settled, 16 * limits.Unit))
-            : (limits.Ceiling, claim.Settled);
-        return total > heap || total > ceiling && claim.Bytes > WithMargin(settled);
+        var (ceiling, before) = claim.IsDefault
+            ? (Math.Max(limits.Ceiling, heap / 8 * 7), Math.Max(claim.StoredBefore, 16 * limits.Unit))
+            : (limits.Ceiling, claim.StoredBefore);
+        return total > heap || total > ceiling && claim.Use.Stored > WithMargin(before);
     }
 
     // The margin keeps a replica that resumes from stopping again at once.
     private long WithMargin(long bytes) => bytes + bytes / 8 + limits.Unit;
 
     private MemoryShortageException Shortage(MemoryClaim claim) => new(
-        $"{node} lacks the memory for data and key history of more than {ByteSize.Down(claim.Bytes)}. Raise "
+        $"{node} lacks the memory for data and key history of more than {ByteSize.Down(claim.Use.Stored)}. Raise "
         + $"recoverkv.memory-limit, which gives it a heap of {ByteSize.Down(limits.Heap)}.");
 }

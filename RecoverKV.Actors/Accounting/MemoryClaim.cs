@@ -21,8 +21,8 @@ internal sealed class MemoryClaim(MemoryAccount account) : IDisposable
     /// <summary>What is kept for it until it has caught up.</summary>
     public long Reserved { get; set; }
 
-    /// <summary>Its size when it was opened, or last in-sync.</summary>
-    public long Settled { get; set; }
+    /// <summary>What it had stored when it was opened, or last in-sync.</summary>
+    public long StoredBefore { get; set; }
 
     /// <summary>Whether what it loads from now on counts as growth.</summary>
     public bool IsOpened { get; set; }
@@ -34,12 +34,8 @@ internal sealed class MemoryClaim(MemoryAccount account) : IDisposable
 
     public Baseline Baseline { get; } = new();
 
-    /// <summary>What counts toward its quota.</summary>
-    public long Data => Use.Data + Use.Incoming;
-
-    public long Bytes => Use.Stored + Use.Incoming;
-
-    public long Counted => Math.Max(Bytes, Reserved);
+    /// <summary>What it has stored, or will have when it has caught up.</summary>
+    public long Stored => Math.Max(Use.Stored, Reserved);
 
     /// <summary>Reports what has been read from the disk so far.</summary>
     /// <exception cref="MemoryShortageException">The replica must stop.</exception>
@@ -57,7 +53,7 @@ internal sealed class MemoryClaim(MemoryAccount account) : IDisposable
     public long KeepWritable(long quota, long extra, bool hasServed)
     {
         if (quota != _quota.Given || !_quota.HasServed)
-            _quota = (quota, Data > quota ? Data + extra : quota, hasServed);
+            _quota = (quota, Use.Data > quota ? Use.Data + extra : quota, hasServed);
         return _quota.Effective;
     }
 

@@ -20,8 +20,9 @@ public sealed partial record NodeSettings
     internal Remedies Remedies => Protocol.Remedies;
 
     /// <summary>An empty account of this node's memory, in a process with this heap limit.</summary>
-    internal MemoryAccount NewAccount(long processHeap) => new(Self.Node.Name, Memory.Limits, Memory.Total!.Pool)
+    internal MemoryAccount NewAccount(long processHeap) => new(Self.Node.Name, Memory.Limits, Memory.Pool!)
     {
+        Collector = Memory.Collector,
         ProcessHeap = processHeap,
         OwnQuota = HasAutoQuota ? null : Quota.Memory,
     };
@@ -42,7 +43,7 @@ public sealed partial record NodeSettings
         // A space fills its history, log and queue without growing, so these follow the memory that backs its quota.
         var backed = (long)(quota / Pool.MemoryFactor);
         var history = Math.Min(Protocol.HistoryBytes, Math.Max(backed / 4, 1024 * 1024));
-        var waiting = Math.Max(backed / 2, 512 * 1024);
+        var (waiting, catchUp) = (Math.Max(backed / 2, 512 * 1024), memory.Cap(Use.CatchUp));
         return this with
         {
             Space = new SpaceIdentity(name, id.ToByteArray(), this),
@@ -70,13 +71,13 @@ public sealed partial record NodeSettings
                 HistoryBytes = history,
                 HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),
                 LogBytesKept = Math.Min(Protocol.LogBytesKept, quota),
-                LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, Memory.ForQuota(backed).Log),
-                WaitingBytes = Math.Min(Protocol.WaitingBytes, Math.Min(memory.WaitingWrites, waiting)),
-                WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
-                CatchUpBytes = memory.CatchUp,
-                BatchesInFlight = (int)Math.Min(Protocol.BatchesInFlight, memory.CatchUp / Protocol.BatchBytes),
-                FetchesInFlight = (int)Math.Min(Protocol.FetchesInFlight, memory.CatchUp / Protocol.FetchBytes),
-                WatchBytes = memory.Watches,
+                LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, Memory.ForQuota(backed).Cap(Use.Log)),
+                WaitingBytes = Math.Min(Protocol.WaitingBytes, Math.Min(memory.Cap(Use.WaitingWrites), waiting)),
+                WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.Cap(Use.WaitingReads)),
+                CatchUpBytes = catchUp,
+                BatchesInFlight = (int)Math.Min(Protocol.BatchesInFlight, catchUp / Protocol.BatchBytes),
+                FetchesInFlight = (int)Math.Min(Protocol.FetchesInFlight, catchUp / Protocol.FetchBytes),
+                WatchBytes = memory.Cap(Use.Watches),
                 ResultBytes = Math.Min(Protocol.ResultBytes, Math.Max(256 * 1024, backed / 16)),
             },
         };

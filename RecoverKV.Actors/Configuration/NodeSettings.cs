@@ -1,5 +1,7 @@
 using System.Text;
 using Akka.Configuration;
+using RecoverKV.Actors.Accounting;
+using RecoverKV.Actors.Collection;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
@@ -198,7 +200,7 @@ public sealed partial record NodeSettings
 
     /// <summary>Checks the settings.</summary>
     /// <exception cref="InvalidSettingsException">One of them is missing, unknown or makes no sense.</exception>
-    public static NodeSettings Load(Config config) => LoadOn(MemoryBudget.Machine, config);
+    public static NodeSettings Load(Config config) => LoadOn(GarbageCollector.Machine, config);
 
     /// <summary>Checks the settings for a machine with this much memory. If <paramref name="report"/> has received a
     /// problem, the result has substitutes, and is only good for finding further problems.</summary>
@@ -223,7 +225,8 @@ public sealed partial record NodeSettings
         var memory = MemoryBudget.Read(read, machine, sharers, frameSize);
         var quota = QuotaSettings.Read(read, sharers, memory);
         var history = Math.Min(
-            memory.FitSize(read, "history.keep-bytes", 0, MaxBuffer, memory.Quota / 4) ?? memory.History,
+            memory.FitSize(read, "history.keep-bytes", 0, MaxBuffer, memory.Quota / 4)
+                ?? memory.Floor(Use.History),
             quota.Memory / 4);
         if (pool.MemoryFactor > 1)
             read.Warn(
@@ -431,6 +434,7 @@ public sealed partial record NodeSettings
         var mostBatch = frameSize - FrameOverhead;
         var batchBytes = (int)read.Size("batch.bytes", 1, Math.Max(1, mostBatch - (long)RequestOverhead * requests));
         var fetchBytes = (int)read.Size("fetch.bytes", 1, mostBatch);
+        var catchUp = memory.Cap(Use.CatchUp);
         long? Buffer(string path, long least) => memory.FitSize(read, path, least, MaxBuffer, memory.MaxBuffer);
         var options = new ProtocolOptions
         {
@@ -455,21 +459,21 @@ public sealed partial record NodeSettings
             FetchTimeout = read.Duration("fetch-timeout"),
             BatchRequests = requests,
             BatchBytes = batchBytes,
-            BatchesInFlight = memory.FitCount(read, "batch.in-flight", 64, memory.CatchUp / batchBytes),
+            BatchesInFlight = memory.FitCount(read, "batch.in-flight", 64, catchUp / batchBytes),
             WaitingRequests = memory.FitCount(read, "waiting.requests", 1_000_000, memory.MaxRequests),
-            WaitingBytes = Buffer("waiting.bytes", 1024) ?? memory.WaitingWrites,
+            WaitingBytes = Buffer("waiting.bytes", 1024) ?? memory.Cap(Use.WaitingWrites),
             SmallWriteBytes = 1024,
             WaitingReads = read.Int("waiting.reads", 1, 1_000_000),
-            WaitingReadBytes = Buffer("waiting.read-bytes", 1024) ?? memory.WaitingReads,
+            WaitingReadBytes = Buffer("waiting.read-bytes", 1024) ?? memory.Cap(Use.WaitingReads),
             FetchEntries = read.Int("fetch.entries", 1, Batch.MostRequests),
             FetchBytes = fetchBytes,
-            FetchesInFlight = memory.FitCount(read, "fetch.in-flight", 64, memory.CatchUp / fetchBytes),
+            FetchesInFlight = memory.FitCount(read, "fetch.in-flight", 64, catchUp / fetchBytes),
             ServesAlone = read.Choice(
                 "on-partition", new Dictionary<string, bool> { ["consistent"] = false, ["available"] = true }),
-            LogBytesInMemory = Buffer("log-memory", 0) ?? memory.Log,
-            CatchUpBytes = memory.CatchUp,
-            WatchBytes = memory.Watches,
-            ResultBytes = memory.Results,
+            LogBytesInMemory = Buffer("log-memory", 0) ?? memory.Cap(Use.Log),
+            CatchUpBytes = catchUp,
+            WatchBytes = memory.Cap(Use.Watches),
+            ResultBytes = memory.Cap(Use.Results),
             LogBytesKept = read.Size("log.keep", 0, MaxBuffer),
             AnswerBytes = frameSize / 2,
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),

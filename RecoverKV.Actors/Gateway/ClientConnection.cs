@@ -71,7 +71,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     /// <summary>When its last message arrived, in milliseconds.</summary>
     internal long HeardAt => Volatile.Read(ref _heardAt);
 
-    public Task? Pause => _link.Pending > Enough / 4 ? TakenAsync() : null;
+    public Task? Pause => _link.Pending > Enough / 4 ? TakenAsync() : _context.Unhandled.Pause;
 
     internal void Begin(IActorRef gateway)
     {
@@ -164,6 +164,12 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         _backsUp |= message is BackupRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);
+        _context.Unhandled.Add(frame.Length, message switch
+        {
+            ScanRequest scan => Math.Clamp(scan.History?.Limit ?? scan.MaxItems, 0, ClientLimits.BatchItems),
+            LeaseRequest { Question: LeaseQuestion.List } or AccessRequest => ClientLimits.BatchItems,
+            _ => 0,
+        });
     }
 
     void ILinkListener.StillComing()

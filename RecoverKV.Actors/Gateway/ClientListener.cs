@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
@@ -28,9 +29,6 @@ internal sealed class ClientListener
     // The fronts of other nodes still reach a key space whose clients have used up its connections.
     private const int ForFronts = 64;
 
-    // So many are admitted although the other ports have taken the node's memory.
-    private const int ForOperators = 16;
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private readonly ExtendedActorSystem _system;
     private readonly ListenerContext _context;
@@ -48,8 +46,8 @@ internal sealed class ClientListener
     {
         (_system, _context, _strand, Warn) = (system, context, strand, warn);
         var memory = context.Settings.Memory;
-        _incoming = new ByteBudget(memory.NativeRequests, memory.Total?.NativeRequests);
-        _outgoing = new ByteBudget(memory.NativeResponses, memory.Total?.NativeResponses);
+        (_incoming, _outgoing) = (memory.NewBudget(Use.NativeRequests), memory.NewBudget(Use.NativeResponses));
+        Unhandled = new UnhandledRequests(_incoming, MarkAsync);
         context.Membership.Changed += Announce;
         context.Membership.Resumed += AnnounceToWaiting;
         Errors = new FrontErrors(Logging.GetLogger(system, this).Write);
@@ -58,15 +56,17 @@ internal sealed class ClientListener
 
     internal FrontErrors Errors { get; }
 
+    internal UnhandledRequests Unhandled { get; }
+
     /// <summary>Logs which connection was closed, and why.</summary>
     internal Action<string> Warn { get; }
 
     /// <summary>Whether the memory limit allows no more connections.</summary>
-    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections || LacksMemory;
+    internal bool IsFull => _connections.Count >= _context.Settings.Memory.MaxConnections || LacksMemory;
 
-    private bool LacksMemory => Meter?.Free <= 0 && _connections.Count >= ForOperators;
+    private bool LacksMemory => Meter?.Free <= 0 && _connections.Count >= PortConnections.ForOperators;
 
-    private ByteBudget? Meter => _context.Settings.Memory.Total?.Connections;
+    private ByteBudget? Meter => _context.Settings.Memory.Pool?[Use.Connections];
 
     /// <summary>Whether a key space may have another connection, if need be in place of an idle one of its
     /// own.</summary>
@@ -75,7 +75,8 @@ internal sealed class ClientListener
     internal bool Admits(HandshakeRequest request, long freeDescriptors)
     {
         var extra = request.IsFront ? ForFronts : 0;
-        return _connections.Count - extra < _context.Settings.Memory.Connections && (request.IsFront || !LacksMemory)
+        return _connections.Count - extra < _context.Settings.Memory.MaxConnections
+            && (request.IsFront || !LacksMemory)
             && ConnectionShares.OfProcess.Admits(request.Space, freeDescriptors + extra)
             || TryEvict();
     }
@@ -141,6 +142,10 @@ internal sealed class ClientListener
     {
         foreach (var connection in _connections.Keys) connection.Sweep(now);
     }
+
+    // A gateway that has stopped does not respond.
+    private async Task MarkAsync() => await (await _context.Gateway.ConfigureAwait(false))
+        .Ask(new GatewayActor.Marker(), TimeSpan.FromMilliseconds(ClientConnection.Timeout)).ConfigureAwait(false);
 
     private void Announce(ClusterView view)
     {

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Requests;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Gateway;
 
@@ -15,6 +16,10 @@ internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem 
 
     private const int MaxChecks = 16;
 
+    // What a command takes beside its body.
+    private const int CommandBytes = 8 * 1024;
+
+    private readonly ByteBudget _commands = new(8 * 1024 * 1024);
     private int _checks;
 
     /// <summary>A write that has waited for the key spaces, and why it is refused, if it is.</summary>
@@ -22,8 +27,7 @@ internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem 
 
     public void Handle(PoolRequest request, IActorRef sender)
     {
-        if (host.Spaces is { } spaces)
-            spaces.HandleAsync(request, IConnection.PrincipalOf(sender), IConnection.OriginOf(sender)).PipeTo(sender);
+        if (host.Spaces is { } spaces) HandleAsync(spaces, request, sender).PipeTo(sender);
         else if (host.Runtime.IsPlacedByPool)
             sender.Tell(request.Refusal(RequestRefusal.Denied("only a client of the default space manages the pool")));
         else sender.Tell(new Unsupported(ClientCodec.ManifestOf(request)));
@@ -64,6 +68,21 @@ internal sealed class PoolGate(NodeHost host, RequestRouter router, ActorSystem 
         _checks--;
         if (write.Refusal is null && router.Sequencer is { } sequencer) sequencer.Tell(write.Batch, sender);
         else sender.Tell(write.Batch.Refusal(write.Refusal ?? RequestRefusal.NotAlive));
+    }
+
+    private async Task<IClientMessage> HandleAsync(ISpaceRouter spaces, PoolRequest request, IActorRef sender)
+    {
+        var bytes = Math.Min(CommandBytes + request.Body.Length, _commands.MaxBytes);
+        if (!_commands.TryTake(bytes)) return request.Refusal(RequestRefusal.Busy)!;
+        try
+        {
+            return await spaces.HandleAsync(request, IConnection.PrincipalOf(sender), IConnection.OriginOf(sender))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            _commands.Return(bytes);
+        }
     }
 
     private static bool IsEnable(WriteRequest request) =>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Requests;
 using RecoverKV.Client.Contracts;
@@ -32,7 +33,7 @@ internal sealed class RequestRouter
         (_system, _self, _host, _initialRoot) = (system, settings.Self, NodeHost.Of(system), InitialRoot.Of(settings));
         (_pool, _faults) = (new PoolGate(_host, this, system), new FaultInjection(settings, this, system));
         Gateway = system.ActorOf(Props.Create(() => new GatewayActor(this)), GatewayActor.Name);
-        Admission = new SpaceAdmission(_host.Space, settings.Memory.WaitingWrites, system, Gateway, Dispatch);
+        Admission = new SpaceAdmission(_host.Space, settings.Memory.Cap(Use.WaitingWrites), system, Gateway, Dispatch);
     }
 
     public IActorRef Gateway { get; }

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
@@ -181,9 +182,9 @@ internal sealed class SocketTransport : Transport
         incoming.Trust(_longest);
         var filter = new PeerFilter(node, _context.Peers, line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
         var memory = _context.Settings.Memory;
-        var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: memory.PeerLink)
+        var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: memory.Cap(Use.PeerLink))
         {
-            Meter = memory.Total?.Peers,
+            Meter = memory.Pool?.Budget,
         };
         var link = new AkkaLink(frames, filter, _local!, remote, Forget)
         {

@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -9,8 +8,16 @@ namespace RecoverKV.Actors.Network;
 /// </summary>
 /// <param name="maxConnections">The number of places.</param>
 /// <param name="memory">Counts the connections. While it has nothing free, the port is full.</param>
-internal sealed class PortConnections(int maxConnections, ByteBudget? memory = null)
+/// <param name="spared">So many are admitted even then.</param>
+internal sealed class PortConnections(
+    int maxConnections, ByteBudget? memory = null, int spared = PortConnections.ForOperators)
 {
+    /// <summary>A port admits so many connections although the others have taken the node's memory.</summary>
+    public const int ForOperators = 16;
+
+    // What a connection takes, with TLS.
+    private const int ConnectionBytes = 48 * 1024;
+
     private readonly int _maxSilent = Math.Min(FileDescriptorBudget.OfProcess.Silent, maxConnections / 4);
     private readonly ByteBudget? _memory = memory;
     private readonly Lock _gate = new();
@@ -27,7 +34,8 @@ internal sealed class PortConnections(int maxConnections, ByteBudget? memory = n
     {
         lock (_gate)
         {
-            if ((_open.Count >= maxConnections || _memory?.Free <= 0) && !CloseOldestSilent()) return null;
+            var isFull = _open.Count >= maxConnections || _open.Count >= spared && _memory?.Free <= 0;
+            if (isFull && !CloseOldestSilent()) return null;
             // They belong to no key space yet, and like one they leave half of the descriptors to other ports.
             if (_silent.Count > Math.Max(_maxSilent, freeDescriptors)) CloseOldestSilent();
             return new Place(this, close, freeDescriptors);
@@ -59,7 +67,7 @@ internal sealed class PortConnections(int maxConnections, ByteBudget? memory = n
         {
             (_port, _close, _freeDescriptors, _silence) = (port, close, freeDescriptors, port._silent.AddLast(this));
             port._open.Add(this);
-            port._memory?.Add(NodeBuffers.HttpConnection);
+            port._memory?.Add(ConnectionBytes);
         }
 
         /// <summary>Notes that the connection has sent a request.</summary>
@@ -76,7 +84,7 @@ internal sealed class PortConnections(int maxConnections, ByteBudget? memory = n
             {
                 EndSilence();
                 if (!_port._open.Remove(this)) return false;
-                _port._memory?.Return(NodeBuffers.HttpConnection);
+                _port._memory?.Return(ConnectionBytes);
                 return true;
             }
         }

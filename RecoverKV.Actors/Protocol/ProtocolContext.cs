@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol.Membership;
+using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -43,6 +44,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>What the host must carry out.</summary>
     public List<Effect> Effects { get; } = [];
+
+    /// <summary>The pages among them.</summary>
+    public PageBudget Pages { get; } = new();
 
     /// <inheritdoc cref="INodeLiveness.AliveFor"/>
     public TimeSpan AliveFor(NodeId node) => Options.Liveness?.AliveFor(node) ?? TimeSpan.Zero;

@@ -382,6 +382,7 @@ internal sealed partial class ReplicaCore
         State.Keys.Keys.Quota = grant.IsShort ? 0 : grant.Allowed ?? grant.Quota;
         State.Sessions.MemoryLimit = grant.IsShort ? Options.ResultBytes / 4 : Options.ResultBytes;
         _machine.Watches.MayGrowBy(grant.FreeBuffers);
+        _context.Pages.Free = grant.FreeBuffers;
     }
 
     /// <summary>What it holds in memory.</summary>
@@ -428,6 +429,7 @@ internal sealed partial class ReplicaCore
     private bool Begin(TimeSpan now, bool isTick = false)
     {
         _context.Now = now;
+        _context.Pages.Reset();
         if (isTick) _parts.Delay.Tick(IsResting);
         // Between the ticks of a replica that is awake, the measurements are recent enough.
         if (isTick || IsResting)

@@ -19,6 +19,8 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="view">The replica's view, for redirects.</param>
 internal sealed class AccessGate(ReplicaCore core, NodeAccess access, IActorContext context, Func<ClusterView> view)
 {
+    private const int MaxWaiting = 1024;
+
     private readonly LinkedList<(Deferred Call, IActorRef Sender)> _waiting = [];
     private (Epoch Epoch, long Round) _heartbeat;
 
@@ -37,7 +39,8 @@ internal sealed class AccessGate(ReplicaCore core, NodeAccess access, IActorCont
         var serves = point is not null;
         if (point is { } open && !core.HasReached(open))
         {
-            _waiting.AddLast((new Deferred(request, open), sender));
+            if (_waiting.Count < MaxWaiting) _waiting.AddLast((new Deferred(request, open), sender));
+            else if (request.Refusal(RequestRefusal.Busy, view()) is { } busy) sender.Tell(busy);
             return false;
         }
 

@@ -236,20 +236,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     }
 
     private static long SizeOf(WriteAnswer answer) =>
-        64 + SizeOf(answer.Previous) + SizeOf(answer.Text) + SizeOf(answer.Transaction);
-
-    private static long SizeOf(TransactionOutcome? transaction)
-    {
-        if (transaction is null) return 0;
-        long size = 16;
-        foreach (var outcome in transaction.Outcomes)
-        {
-            size += 16 + SizeOf(outcome.Transaction);
-            foreach (var item in outcome.Items) size += RangesCodec.SizeOf(item);
-        }
-
-        return size;
-    }
+        64 + SizeOf(answer.Previous) + SizeOf(answer.Text) + RangesCodec.SizeOf(answer.Transaction);
 
     private static long SizeOf(WatchAnswer answer)
     {

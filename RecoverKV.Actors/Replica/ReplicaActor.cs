@@ -84,7 +84,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case Fact journalEvent:
                 replay.Apply(journalEvent, LastSequenceNr);
-                HeapCheck.Run();
                 break;
             case RecoveryCompleted when replay.Complete(LastSequenceNr) is { } damage:
                 OnRecoveryFailure(damage);
@@ -223,7 +222,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         core.Effects.Clear();
         PersistEvents();
         replica.AfterEffects(now);
-        HeapCheck.Run();
+        _context.Settings.Memory.Collector.Check();
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => SequencerLink.Supervision;

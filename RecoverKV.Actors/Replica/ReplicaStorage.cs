@@ -75,7 +75,7 @@ internal sealed class ReplicaStorage
 
     /// <summary>Adds the memory of what waits for the disk.</summary>
     public MemoryUse AddTo(MemoryUse use) =>
-        use with { Queues = use.Queues + Checkpoints.HeldBytes + History.HeldBytes, Incoming = _incoming.Bytes };
+        use.Receiving(_incoming.Bytes) with { Queues = use.Queues + Checkpoints.HeldBytes + History.HeldBytes };
 
     public void Tick(TimeSpan now, bool isIdle)
     {

@@ -41,8 +41,9 @@ internal interface IStateMachine
     /// <param name="answers">Receives the responses; null if nobody waits for them here.</param>
     void Apply(IAppliedLog log, Uid limit, long budget, List<AppliedWrite>? answers);
 
-    /// <summary>R9: the response to a request that has been executed; null if it has not.</summary>
-    WriteAnswer? AnswerTo(WriteRequest request);
+    /// <summary>R9: the response to a request that has been executed; null if it has not. What a transaction has
+    /// read is read again, unless that is omitted.</summary>
+    WriteAnswer? AnswerTo(WriteRequest request, bool omitsResults = false);
 
     /// <summary>By how many bytes a request can grow the state at most.</summary>
     long SpaceFor(WriteRequest request);

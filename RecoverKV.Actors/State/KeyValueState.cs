@@ -163,7 +163,7 @@ internal sealed partial class KeyValueState
     // retry, which may differ from the body that was checked and executed.
     private WriteAnswer RebuildResponse(WriteRequest request, WriteAnswer answer, long maxBytes)
     {
-        if (answer.Transaction is not { IsOmitted: true } kept
+        if (maxBytes == 0 || answer.Transaction is not { IsOmitted: true } kept
             || request.Command is not Transaction { IsUnbounded: false } transaction)
             return answer;
         var before = answer.Revision - (kept.Changed ? 1 : 0);

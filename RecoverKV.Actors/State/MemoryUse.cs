@@ -22,8 +22,8 @@ internal readonly record struct MemoryUse(long Data, long History = 0, long Log 
     /// <summary>The reads and writes that wait, and what waits for a checkpoint. It drains while writes wait.</summary>
     public long Queues { get; init; }
 
-    /// <summary>A peer's state that it is receiving.</summary>
-    public long Incoming { get; init; }
+    /// <summary>The part of the data that is a peer's state, which it is receiving.</summary>
+    public long Incoming { get; private init; }
 
     /// <summary>The key history that is kept; 0 if no compaction can shorten it.</summary>
     public long Compactable { get; init; }
@@ -33,6 +33,24 @@ internal readonly record struct MemoryUse(long Data, long History = 0, long Log 
 
     /// <summary>What a restart loads again.</summary>
     public long Stored => Math.Min(HeldData, NeededData) + History + Results + Log;
+
+    /// <summary>Adds a state that is being received.</summary>
+    public MemoryUse Receiving(long bytes) => Plus(new(bytes) { Incoming = bytes });
+
+    /// <summary>Adds another one, or subtracts it if the sign is -1.</summary>
+    public MemoryUse Plus(MemoryUse other, int sign = 1) => this with
+    {
+        Data = Data + sign * other.Data,
+        HeldData = HeldData + sign * other.HeldData,
+        NeededData = NeededData + sign * other.NeededData,
+        Incoming = Incoming + sign * other.Incoming,
+        History = History + sign * other.History,
+        Compactable = Compactable + sign * other.Compactable,
+        Results = Results + sign * other.Results,
+        Log = Log + sign * other.Log,
+        Watches = Watches + sign * other.Watches,
+        Queues = Queues + sign * other.Queues,
+    };
 
     /// <summary>What a state holds.</summary>
     public static MemoryUse Of(KeyValueState state)

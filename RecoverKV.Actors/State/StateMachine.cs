@@ -7,8 +7,12 @@ namespace RecoverKV.Actors.State;
 /// thread-safe.</summary>
 internal sealed class StateMachine : IStateMachine
 {
+    // A step ends when its transactions have read this much, so that their responses are sent before more are built.
+    private const long MaxOutcomeBytes = 1024 * 1024;
+
     private readonly KeyValueState _state;
     private readonly int _answerBytes;
+    private long _outcomeBytes;
 
     // Whether the paused request was begun with nobody waiting, so that nothing has been read for its response.
     private bool _wasBegunUnanswered;
@@ -74,7 +78,7 @@ internal sealed class StateMachine : IStateMachine
     {
         var compacted = _state.Compacted;
         var prefetched = Applied;
-        while (Applied < limit && budget > 0)
+        for (_outcomeBytes = 0; Applied < limit && budget > 0 && _outcomeBytes < MaxOutcomeBytes;)
         {
             var uid = Applied.Next;
             // A lone request has no other whose cache misses could overlap its own.
@@ -87,7 +91,8 @@ internal sealed class StateMachine : IStateMachine
     }
 
     /// <inheritdoc/>
-    public WriteAnswer? AnswerTo(WriteRequest request) => _state.Answered(request, _answerBytes);
+    public WriteAnswer? AnswerTo(WriteRequest request, bool omitsResults = false) =>
+        _state.Answered(request, omitsResults ? 0 : _answerBytes);
 
     /// <inheritdoc/>
     public long SpaceFor(WriteRequest request) => _state.RoomFor(request);
@@ -128,8 +133,11 @@ internal sealed class StateMachine : IStateMachine
         if (Access != access) Watches.EndForbidden();
         if (Access != access || (access.IsEnabled && _state.Compacted != compacted && request.Principal is not null))
             log.Administered(request);
+        if (answers is null) return true;
         // If this node began to lead during a pause, the client gets what a retry would get.
-        answers?.Add(new AppliedWrite(request, _wasBegunUnanswered ? AnswerTo(request) ?? answer : answer));
+        if (_wasBegunUnanswered) answer = AnswerTo(request) ?? answer;
+        _outcomeBytes += RangesCodec.SizeOf(answer.Transaction);
+        answers.Add(new AppliedWrite(request, answer));
         return true;
     }
 }

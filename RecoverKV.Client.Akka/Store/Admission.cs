@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -13,12 +14,21 @@ internal delegate void RequestObserver(StoreRequest request, StoreReply? reply, 
 /// Not thread-safe: a node's store actors, one for each user, share one because they run on one strand.</summary>
 internal sealed class Admission(StoreLimits limits, RequestObserver? observer = null)
 {
+    /// <summary>A request is held as a message and as an encoded write.</summary>
+    internal const int Copies = 2;
+
+    /// <summary>The objects of a request in the actor and in its client.</summary>
+    internal const int RequestBytes = 3 * 1024;
+
     private const int MinKnownSystems = 64;
 
     private readonly Usage _all = new();
     private readonly Dictionary<Address, Usage> _usage = [];
     private readonly Dictionary<IActorRef, (Usage Own, bool IsOpen)> _watches = [];
     private int _forgetAt = MinKnownSystems;
+
+    /// <summary>The node's memory for requests; null in an application.</summary>
+    internal ByteBudget? Memory { get; init; }
 
     /// <summary>Bounds the ranges that are read at the same time.</summary>
     internal StoreReads Reads { get; } = new();
@@ -34,6 +44,7 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
                 ? Busy(request, $"{_all.Requests} requests with {_all.Bytes} bytes are in flight.")
             : !own.Takes(pending, limits.ShareOf(limits.Requests), limits.ShareOf(limits.RequestBytes))
                 ? Busy(request, $"this actor system has {own.Requests} requests with {own.Bytes} bytes in flight.")
+            : !TryReserve(pending, own) ? Busy(request, "the node has no memory for it now.")
             : null;
         if (refusal is not null) pending.Reply(refusal);
         else Count(pending.Usage = own, 1, pending.Bytes);
@@ -92,8 +103,21 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
     /// <summary>Stops counting a request.</summary>
     internal void Release(Pending pending)
     {
-        if (pending.Usage is { } own) Count(own, -1, -pending.Bytes);
+        if (pending.Usage is not { } own) return;
+        Count(own, -1, -pending.Bytes);
+        Memory?.Return(MemoryOf(pending));
         pending.Usage = null;
+    }
+
+    private static long MemoryOf(Pending pending) => RequestBytes + Copies * pending.Bytes;
+
+    // Keep-alives, and a few small requests of each actor system, are limited only by their number.
+    private bool TryReserve(Pending pending, Usage own)
+    {
+        if (pending.Request is not LeaseKeepAlive && (own.Requests >= 4 || pending.Bytes > RequestBytes))
+            return Memory?.TryTake(MemoryOf(pending)) != false;
+        Memory?.Add(MemoryOf(pending));
+        return true;
     }
 
     private static StoreFailure Busy(StoreRequest request, string why) =>

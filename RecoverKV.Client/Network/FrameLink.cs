@@ -22,8 +22,8 @@ internal interface ILinkListener
     void StillComing();
 
     /// <summary>
-    /// If not null, reading pauses until this task completes. This applies backpressure to a client that does not read
-    /// its responses.
+    /// Is read after each frame. If not null, reading pauses until this task completes. This applies backpressure to a
+    /// client that does not read its responses, or sends faster than its requests are handled.
     /// </summary>
     Task? Pause => null;
 
@@ -76,6 +76,7 @@ internal sealed class FrameLink
     private readonly ByteBudget? _budget;
     private long _taken, _metered;
     private bool _isClosed;
+    private volatile bool _isPaused;
     private ILinkListener? _listener;
     private (Stream Stream, FrameReader Incoming)? _incomingLane;
     private Sending _sending;
@@ -269,7 +270,7 @@ internal sealed class FrameLink
     }
 
     /// <inheritdoc cref="FrameReader.MidFrameSince"/>
-    internal long MidFrameSince => _incoming.MidFrameSince;
+    internal long MidFrameSince => _isPaused ? 0 : _incoming.MidFrameSince;
 
     /// <summary>The number of bytes waiting to be sent.</summary>
     internal long Pending
@@ -340,15 +341,16 @@ internal sealed class FrameLink
             {
                 listener.Received(frame);
                 any = true;
+                if (listener.Pause is not { } pause) continue;
+                (frame, _isPaused) = (null, true);
+                await pause.ConfigureAwait(false);
+                await strand;
+                _isPaused = false;
+                if (_isClosed) return;
             }
 
             reportedAt = any || !incoming.IsMidFrame ? 0 : ReportProgress(listener, reportedAt);
-            if (listener.Pause is { } pause)
-            {
-                await pause.ConfigureAwait(false);
-                await strand;
-            }
-
+            incoming.IsShort = IsShort;
             if (incoming.NeedsMemory)
             {
                 await incoming.ReserveAsync(MemoryTimeout).ConfigureAwait(false);
@@ -356,7 +358,7 @@ internal sealed class FrameLink
             }
 
             var held = incoming.UnreservedBytes;
-            var memory = incoming.GetMemory(IsShort);
+            var memory = incoming.GetMemory();
             if (incoming.UnreservedBytes != held || Volatile.Read(ref _metered) == 0 && Meter is not null)
             {
                 lock (_gate) Measure();

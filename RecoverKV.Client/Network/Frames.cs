@@ -62,7 +62,12 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// Whether <see cref="ReserveAsync"/> should precede <see cref="GetMemory"/>: a frame has filled the buffer, and
     /// the larger buffer that it needs counts toward the budget.
     /// </summary>
-    internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
+    internal bool NeedsMemory =>
+        _budget is not null && _end - _start == _buffer.Length && (_buffer.Length >= Kept || IsShort);
+
+    /// <summary>Whether memory is short, so that the buffer is no larger than a frame needs, and grows only with a
+    /// reservation.</summary>
+    internal bool IsShort { get; set; }
 
     /// <summary>The part of its buffer that does not count toward the budget. Any thread may read it.</summary>
     internal int UnreservedBytes => Math.Max(0, _buffer.Length - _taken) + (_large?.Length ?? 0);
@@ -92,24 +97,24 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     }
 
     /// <summary>Returns the buffer space for the next read, which is never empty.</summary>
-    /// <param name="isShort">Whether memory is short, so that the buffer is no larger than a frame needs.</param>
     /// <exception cref="InvalidDataException">Too much memory is held by partially received frames.</exception>
-    internal Memory<byte> GetMemory(bool isShort = false)
+    internal Memory<byte> GetMemory()
     {
         var length = _end - _start;
         if (_large is null && _budget is null && length >= Kept && Announced > length) BeginLarge();
         if (_large is { } large) return large.AsMemory(_largeEnd);
         var old = _buffer;
-        var size = old.Length;
-        if (NeedsMemory) size = Announced;
-        else if (length == 0 && isShort) size = MinSize;
+        var (size, isReserved) = (old.Length, NeedsMemory);
+        if (isReserved) size = Announced;
+        else if (length == 0 && (IsShort || _taken > 0)) size = MinSize;
+        else if (IsShort && _budget is not null) size = length < MinSize ? MinSize : size;
         // A full buffer suggests that more data is waiting, so grow it, within a bound set by the maximum frame length.
         else if (_end == size && size < Kept) size = Math.Min(2 * size, Kept);
         else if (length == size) size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
         else if (length == 0 && size > Kept) size = MinSize;
         if (size != old.Length)
         {
-            Settle(size > Kept ? size : 0);
+            Settle(isReserved || size > Kept ? size : 0);
             _buffer = new byte[size];
         }
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Remote;
+using RecoverKV.Actors.Collection;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
@@ -27,7 +28,7 @@ internal sealed class SelfTest(RecoverKvServer server)
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = options.Load(parsed, terminal.Input);
-            GcTuner.Start(settings.Memory);
+            settings.Memory.ManageHeap();
             await using var server = await RecoverKvServer.StartAsync(settings, cancellation);
             using var input = new StreamReader(terminal.Input, leaveOpen: true);
             while (await input.ReadLineAsync(cancellation) is { } line)
@@ -39,7 +40,7 @@ internal sealed class SelfTest(RecoverKvServer server)
     private async Task<string> AnswerAsync(string[] request) => request switch
     {
         ["state"] => server.Completion.Exception?.InnerException?.Message ?? "running",
-        ["heap-limit"] => $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes}",
+        ["heap-limit"] => $"{GarbageCollector.HeapLimit}",
         ["type", var name] => NamedTypes.Describe(name),
         ["lack", var what] => MissingCode.Provoke(what),
         ["call", var data] => Recode(data, bytes => NodeJson.Encode(NodeJson.Decode<NodeCall>(bytes))),

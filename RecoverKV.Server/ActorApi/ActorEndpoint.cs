@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
@@ -50,7 +51,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
         (_warnings, _errors) = (new RateLimitedLog(log), new FrontErrors(log));
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
-        _partialFrames = new ByteBudget(settings.Memory.NativeRequests, settings.Memory.Total?.NativeRequests);
+        _partialFrames = settings.Memory.NewBudget(Use.NativeRequests);
         foreach (var listener in listeners)
             _ = NodeSockets.AcceptAllAsync(
                 listener.AcceptAsync, socket => _errors.Observe("a handshake", ServeAsync(socket)), _warnings,

@@ -37,6 +37,9 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     /// <summary>The client of this connection.</summary>
     public AcceptedClient Client { get; }
 
+    /// <inheritdoc/>
+    public Task? Pause => _all.Unhandled.Pause;
+
     /// <summary>Starts to read once Akka is ready for the frames.</summary>
     public async Task StartAsync()
     {
@@ -92,6 +95,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         {
             if (Admit(RemoteFrames.Summarize(frame)))
                 _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(WithOwnSender(frame))));
+            _all.Unhandled.Add(frame.Length);
         }
         catch (FormatException)
         {

@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport;
-using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Accounting;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
@@ -21,15 +22,19 @@ namespace RecoverKV.Server.ActorApi;
 /// <param name="buffers">Those of the whole node.</param>
 internal sealed class ClientConnections(
     Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics, long congestedBytes,
-    NodeBuffers? buffers = null) : Setup
+    BufferPool? buffers = null) : Setup
 {
     private const int MaxConnections = 1000;
+
+    // The actors that Akka.Remote has for a connection.
+    private const int AssociationBytes = 48 * 1024;
 
     // Time for Akka to drop the association of a closed connection.
     private static readonly TimeSpan Replacement = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, ClientConnection> _byOrigin = [];
-    private readonly ByteBudget _unsent = new(4 * congestedBytes + 3L * frameSize, buffers?.NativeResponses);
+    private readonly ByteBudget _unsent = new(4 * congestedBytes + 3L * frameSize, buffers?[Use.NativeResponses]);
+    private readonly ByteBudget? _memory = buffers?[Use.Connections];
     private Strand? _strand;
     private volatile bool _isClosed;
 
@@ -40,6 +45,9 @@ internal sealed class ClientConnections(
     public int FrameSize => frameSize;
 
     public RateLimitedLog Warnings => warnings;
+
+    public UnhandledRequests Unhandled =>
+        field ??= new(buffers?[Use.NativeRequests] ?? new ByteBudget(long.MaxValue), MarkAsync);
 
     /// <summary>Akka completes it when it is ready for connections.</summary>
     public TaskCompletionSource<IAssociationEventListener> Listener { get; } =
@@ -80,20 +88,21 @@ internal sealed class ClientConnections(
         }
 
         if (Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
-        if (buffers?.Connections.Free <= 0) return Refuse(client, "the node has no memory for another connection");
+        if (_memory?.Free <= 0) return Refuse(client, "the node has no memory for another connection");
         client.Incoming.MaxLength = frameSize;
         client.Incoming.Skipping = length => warnings.Add(
             LogEvents.ClientMessageDropped,
             $"Dropped a message of {length} bytes from {client.From}; at most {frameSize} are allowed.");
         var link = new FrameLink(client.Socket, client.Stream, _strand!, client.Incoming, budget: _unsent)
         {
-            Meter = buffers?.Connections,
+            Meter = _memory,
         };
         var connection = new ClientConnection(client, link, address, this);
         // Akka routes replies by this address, so two clients with the same one would get each other's.
         if (!_byOrigin.TryAdd(client.Origin, connection))
             return Refuse(client, $"another actor system with the address {client.Origin} is connected");
         metrics.Connected(Front.Actor);
+        _memory?.Add(AssociationBytes);
         listener.Notify(new InboundAssociation(connection));
         Errors.Observe("a new connection", connection.StartAsync());
         if (_isClosed) connection.Close();
@@ -102,8 +111,9 @@ internal sealed class ClientConnections(
 
     public void Remove(ClientConnection connection)
     {
-        if (_byOrigin.TryRemove(KeyValuePair.Create(connection.Client.Origin, connection)))
-            metrics.Disconnected(Front.Actor);
+        if (!_byOrigin.TryRemove(KeyValuePair.Create(connection.Client.Origin, connection))) return;
+        metrics.Disconnected(Front.Actor);
+        _memory?.Return(AssociationBytes);
     }
 
     /// <summary>Closes the connection of the actor system with this address, if there is one.</summary>
@@ -115,6 +125,14 @@ internal sealed class ClientConnections(
     {
         _isClosed = true;
         foreach (var connection in _byOrigin.Values) connection.Close();
+    }
+
+    // Each actor empties its mailbox in its turn, so a request and its reply have passed them all after so many turns.
+    private async Task MarkAsync()
+    {
+        const int actors = 10;
+        var strand = new Strand.Entry(_strand!);
+        for (var turn = 0; turn < actors; turn++) await strand;
     }
 
     private bool Refuse(AcceptedClient client, string reason)

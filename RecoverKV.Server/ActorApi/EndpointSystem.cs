@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Threading;
@@ -39,8 +40,8 @@ internal sealed class EndpointSystem
     {
         var (settings, metrics) = (node.Settings, node.Metrics);
         var connections = new ClientConnections(
-            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3,
-            settings.Memory.Total)
+            address, FrameSizes.For(settings.FrameSize), warnings, metrics,
+            settings.Memory.Cap(Use.NativeResponses) / 3, settings.Memory.Pool)
         {
             Errors = errors,
             Users = new(settings.ActorApi is { Tls: true, User: "" } ? null : Principal.Named(settings.ActorApi.User)),
@@ -87,7 +88,7 @@ internal sealed class EndpointSystem
             serializers.json = "{{NameOf(typeof(RefusingSerializer))}}"
             serialization-settings.json.id = 1
             # Sockets and actors take turns on one thread, so the API cannot crowd the replica out of the thread pool.
-            # Each actor empties its mailbox before a socket is read again, so a flood waits in TCP, not in mailboxes.
+            # Each actor empties its mailbox in its turn, on which ClientConnections relies to keep a flood in TCP.
             default-dispatcher {
               executor = "{{NameOf(typeof(StrandConfigurator))}}"
               throughput = 1000000

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol.Forwards;
@@ -117,9 +118,14 @@ internal sealed class SpaceStores(NodeStore node, ClientUsers users) : UntypedAc
     {
         var api = node.Settings.ActorApi;
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches, IsShared = true };
-        // A request is held as its frame, as a message and as an encoded write.
-        limits = limits with { RequestBytes = Math.Min(limits.RequestBytes, memory.Requests / 3) };
-        return new Admission(limits, new ActorRequests(node.Metrics).Answered);
+        var requests = memory.NewBudget(Use.NativeRequests);
+        // The shares of the actor systems are parts of these.
+        limits = limits with
+        {
+            Requests = (int)Math.Min(limits.Requests, requests.MaxBytes / Admission.RequestBytes),
+            RequestBytes = Math.Min(limits.RequestBytes, requests.MaxBytes / Admission.Copies),
+        };
+        return new Admission(limits, new ActorRequests(node.Metrics).Answered) { Memory = requests };
     }
 
     // Null if this node has no replica of the key space.

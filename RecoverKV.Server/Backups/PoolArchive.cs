@@ -1,4 +1,5 @@
 using System.Threading.RateLimiting;
+using RecoverKV.Actors.Collection;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Spaces;
 using RecoverKV.Server.Archive;
@@ -15,7 +16,7 @@ internal sealed class PoolArchive(
     IStepProgress progress) : IPoolSource, IDisposable
 {
     // The rest is for the key history, the objects that are read ahead, and garbage.
-    private static readonly int BudgetMiB = (int)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3 >> 20);
+    private static readonly int BudgetMiB = (int)(GarbageCollector.HeapLimit / 3 >> 20);
 
     private readonly ConcurrencyLimiter _memory = new(new() { PermitLimit = BudgetMiB, QueueLimit = int.MaxValue });
     private ArchivedSpaces? _spaces;

@@ -72,8 +72,7 @@ internal sealed class Backend(NodeStore own)
     /// <summary>Checks passwords, tokens and access rules.</summary>
     public Logins Logins => LazyInitializer.EnsureInitialized(ref field, () => new Logins(this));
 
-    /// <summary>The node as a caller, for reads whose results the client either does not get or has a right
-    /// to.</summary>
+    /// <summary>The node as a caller, for its revision and its own writes. It has no memory for pages.</summary>
     public Caller Itself => field ??= new Caller(this, default, Principal.Node);
 
     /// <summary>Whether authentication is enabled, as far as this node knows.</summary>
@@ -216,7 +215,7 @@ internal sealed class Backend(NodeStore own)
         }
     }
 
-    /// <inheritdoc cref="Caller.AskAsync"/>
+    /// <summary>Reads users or roles.</summary>
     public async ValueTask<AccessReply> AskAsync(
         Principal principal, AccessRequest request, CancellationToken cancellation)
     {

@@ -30,7 +30,7 @@ internal sealed class EtcdApi
         (_grpc, _routes) = (new GrpcRoutes(wrongPort), new Routes(wrongPort));
         var maintenance = new MaintenanceService(_backend);
         var admission = new Admission(_backend, stopping);
-        Methods = new EtcdMethods(_backend, new RangeReader(_backend), maintenance, admission).All;
+        Methods = new EtcdMethods(_backend, new RangeReader(), maintenance, admission).All;
         foreach (var method in Methods) _grpc.Add(method.Name, call => method.RunAsync(call, _backend));
         var routes = new HttpRoutes(_backend, maintenance);
         IsServingAsync = () => routes.IsServingAsync(CancellationToken.None);
@@ -57,7 +57,7 @@ internal sealed class EtcdApi
     {
         NativeAddress = node.Settings.Self.Endpoint,
         Protocols = HttpProtocols.Http1AndHttp2,
-        MaxConnections = Math.Min(MaxConnections, node.Settings.Memory.Connections),
+        MaxConnections = Math.Min(MaxConnections, node.Settings.Memory.MaxConnections),
         Memory = node.Budget.Connections,
         Addresses = node.Settings.Etcd.Listen,
         Credentials = node.EtcdCredentials ?? node.Credentials,

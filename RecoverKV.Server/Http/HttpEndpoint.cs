@@ -36,6 +36,9 @@ internal sealed class HttpEndpoint : IAsyncDisposable
                 WrongPortMessage = wrongPort,
                 Protocols = HttpProtocols.Http1,
                 MaxConnections = MaxConnections,
+                Memory = node.Budget.Connections,
+                // Probes must get through, whatever the other ports hold.
+                Spared = 128,
                 Credentials = settings.Tls ? node.Credentials : null,
                 ChecksCertificates = true,
                 Failed = node.Fail,

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Network;
@@ -13,27 +14,33 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>The size up to which a response needs no memory beyond that of its call.</summary>
     public const int Small = 16 * 1024;
 
+    // The objects of a call or a stream.
+    private const int CallBytes = 16 * 1024;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ClientShare> _clients = [];
     private int _calls;
 
     /// <summary>Requests that are arriving or being handled.</summary>
-    public ByteBudget Requests { get; } = new(memory.Requests, memory.Total?.Requests);
+    public ByteBudget Requests { get; } = memory.NewBudget(Use.Requests);
 
     /// <summary>What has arrived of the requests that wait for <see cref="Requests"/>.</summary>
-    public ByteBudget Backlog { get; } = new(memory.Backlog, memory.Total?.Backlog);
+    public ByteBudget Backlog { get; } = memory.NewBudget(Use.Backlog);
 
     /// <summary>Responses that are being collected or sent.</summary>
-    public ByteBudget Responses { get; } = new(memory.Responses, memory.Total?.Responses);
+    public ByteBudget Responses { get; } = memory.NewBudget(Use.Responses);
 
     /// <summary>The bookkeeping of watches.</summary>
-    public ByteBudget Watches { get; } = new(memory.Watches, memory.Total?.Watches);
+    public ByteBudget Watches { get; } = memory.NewBudget(Use.Watches);
 
     /// <summary>Watch events that have not been sent. The replica sends no more while it is used up.</summary>
-    public ByteBudget Events { get; } = new(memory.Events, memory.Total?.Events);
+    public ByteBudget Events { get; } = memory.NewBudget(Use.Events);
+
+    /// <summary>The buffers and the indexes of etcd's snapshots.</summary>
+    public ByteBudget Snapshots { get; } = memory.NewBudget(Use.Snapshots);
 
     /// <summary>The connections and calls of the whole node.</summary>
-    public ByteBudget? Connections => memory.Total?.Connections;
+    public ByteBudget? Connections { get; } = memory.Pool?[Use.Connections];
 
     /// <summary>For how long a call waits for memory, a large request may take to arrive, and a client may read
     /// nothing of a large response.</summary>
@@ -43,13 +50,13 @@ internal sealed class CallBudget(MemoryBudget memory)
     public int Calls => Volatile.Read(ref _calls);
 
     /// <summary>The most calls at once, apart from urgent ones.</summary>
-    public int MaxCalls => memory.Calls;
+    public int MaxCalls => memory.MaxCalls;
 
     /// <summary>Whether a client that does not read holds up others.</summary>
-    public bool IsContended => Responses.Waiting > 0 || Events.Free <= 0;
+    public bool IsContended => Responses.Waiting > 0 || Events.Free <= 0 || Connections?.Free < 0;
 
     // Its further calls are being refused. They do not count, or a burst of them would get other clients refused too.
-    private long MaxCallsOfClient { get; } = Share.Of(memory.Calls) + memory.Calls / 8;
+    private long MaxCallsOfClient { get; } = Share.Of(memory.MaxCalls) + memory.MaxCalls / 8;
 
     /// <summary>Counts a call, and returns whether it is within the limit and its client's share.
     /// <see cref="EndCall"/> follows in either case.</summary>
@@ -58,8 +65,8 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <param name="client">What that connection holds.</param>
     public bool BeginCall(string connection, bool isUrgent, out ClientShare client)
     {
-        var (limit, extra) = (memory.Calls, isUrgent ? memory.Calls / 4 : 0);
-        Connections?.Add(NodeBuffers.Call);
+        var (limit, extra) = (memory.MaxCalls, isUrgent ? memory.MaxCalls / 4 : 0);
+        Connections?.Add(CallBytes);
         var hasMemory = isUrgent || !(Connections?.Free < 0);
         lock (_gate)
         {
@@ -72,7 +79,7 @@ internal sealed class CallBudget(MemoryBudget memory)
 
     public void EndCall(ClientShare client)
     {
-        Connections?.Return(NodeBuffers.Call);
+        Connections?.Return(CallBytes);
         lock (_gate)
         {
             if (client.Calls-- <= MaxCallsOfClient) _calls--;
@@ -83,9 +90,7 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>Sets the flow control of a port. Requests that wait for memory must not use up the window of their
     /// connection, which Kestrel only renews when half of it has been read.</summary>
     public void SetWindows(Http2Limits http2) => (http2.InitialStreamWindowSize, http2.InitialConnectionWindowSize) =
-        (memory.Window, (int)(2 * memory.Backlog + 4 * memory.Window));
-
-    public Reservation ForRequest() => new(Requests);
+        (memory.Window, (int)(2 * Backlog.MaxBytes + 4 * memory.Window));
 
     /// <summary>Reserves memory for a request that has not been read, and waits for it if the backlog has
     /// room.</summary>

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
@@ -21,10 +22,10 @@ internal sealed class ClientShare(string connection, MemoryBudget memory)
     public int Calls { get; set; }
 
     /// <summary>Its part of <see cref="CallBudget.Requests"/>.</summary>
-    public ByteBudget Requests => field ?? Publish(ref field, new(Share.Of(memory.Requests)));
+    public ByteBudget Requests => field ?? Publish(ref field, new(Share.Of(memory.Cap(Use.Requests))));
 
     /// <summary>Its part of <see cref="CallBudget.Backlog"/>: three quarters, and more for small requests.</summary>
-    public ByteBudget Backlog => field ?? Publish(ref field, new(Share.Of(memory.Backlog) / 7 * 8));
+    public ByteBudget Backlog => field ?? Publish(ref field, new(Share.Of(memory.Cap(Use.Backlog)) / 7 * 8));
 
     /// <summary>Limits its keep-alives and other requests about client leases that are in flight.</summary>
     public SemaphoreSlim LeaseRequests => field ?? Publish(ref field, new(MaxLeaseRequests));
@@ -36,7 +37,7 @@ internal sealed class ClientShare(string connection, MemoryBudget memory)
     {
         lock (Watches)
         {
-            if (WatchTable.IsUsedUp(Watches, range, memory.Watches)) return false;
+            if (WatchTable.IsUsedUp(Watches, range, memory.Cap(Use.Watches))) return false;
             WatchTable.Charge(Watches, range, overhead, 1);
             return true;
         }

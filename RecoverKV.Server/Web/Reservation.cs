@@ -27,6 +27,14 @@ internal sealed class Reservation(ByteBudget budget) : IDisposable
         return true;
     }
 
+    /// <summary>Counts this many bytes in total, even beyond the budget.</summary>
+    public void GrowTo(long bytes)
+    {
+        var more = Math.Max(0, bytes - Free - _taken);
+        budget.Add(more);
+        _taken += more;
+    }
+
     /// <summary>Gives back what it has, and waits for this many bytes, or for all that one holder can have.</summary>
     /// <returns>False if the time has run out.</returns>
     public async ValueTask<bool> WaitForAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)

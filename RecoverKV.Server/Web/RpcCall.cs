@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using RecoverKV.Actors.Collection;
 
 namespace RecoverKV.Server.Web;
 
@@ -15,6 +17,7 @@ namespace RecoverKV.Server.Web;
 /// <param name="budget">The limits of all calls together.</param>
 /// <param name="noMemory">The front's error for a response that the budget has no memory for, or, given null, for such
 /// a request.</param>
+[SuppressMessage("Design", "CA1001", Justification = "RunAsync returns the reservations.")]
 internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessage?, RpcException> noMemory)
 {
     // Kestrel's buffer of a response, and the piece that is being added to it.
@@ -25,10 +28,13 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
 
     private static readonly TimeSpan ContendedTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Reservation _request = budget.ForRequest();
+    private readonly Reservation _request = new(budget.Requests);
 
     /// <summary>The HTTP exchange.</summary>
     public HttpContext Http { get; } = http;
+
+    /// <summary>The memory of the response that it collects or sends.</summary>
+    public ResponseMemory Response { get; } = new(budget, () => noMemory(null));
 
     /// <summary>What its connection holds; null until it runs.</summary>
     public ClientShare? Share { get; private set; }
@@ -37,8 +43,8 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     public static RpcException ResponseLost =>
         Error(StatusCode.Unknown, "the request was executed, but this node has no memory for its response now");
 
-    // Calls that keep leases alive, free space or probe the node.
-    private bool IsUrgent => Path.GetFileName(Http.Request.Path.Value.AsSpan())
+    /// <summary>Whether a call keeps leases alive, frees space or probes the node.</summary>
+    public static bool IsUrgent(HttpContext http) => Path.GetFileName(http.Request.Path.Value.AsSpan())
         is "LeaseKeepAlive" or "LeaseRevoke" or "Compact" or "Status" or "Check" or "keepalive" or "revoke"
         or "compaction" or "status";
 
@@ -50,7 +56,8 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     public async Task<Status> RunAsync(Func<RpcCall, Task> serve)
     {
         using var request = _request;
-        var isAdmitted = budget.BeginCall(Http.Connection.Id ?? "", IsUrgent, out var share);
+        using var response = Response;
+        var isAdmitted = budget.BeginCall(Http.Connection.Id ?? "", IsUrgent(Http), out var share);
         Share = share;
         // The call counts until its response has been sent, which may be after this method has returned.
         Http.Response.OnCompleted(static call => ((RpcCall)call).Completed(), this);
@@ -168,17 +175,14 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// <param name="pieces">Encodes it.</param>
     protected async Task SendLargeAsync(IMessage response, int size, IEnumerable<ReadOnlyMemory<byte>> pieces)
     {
-        using var held = new Reservation(budget.Responses);
+        using var held = Response;
         var memory = SendingBytes + (size > Pieces.Size ? Pieces.MemoryOf(response) : 0);
-        // Many objects were reserved while they were collected, and would take their memory while they wait too.
-        var isReserved = memory <= Client.Network.ByteBudget.Small
-            ? await held.WaitForAsync(memory, budget.Timeout, Http.RequestAborted)
-            : held.TryGrowTo(memory, 2 * budget.Responses.MaxBytes);
-        if (!isReserved) throw noMemory(response);
+        if (!await held.HoldAsync(memory, Http.RequestAborted)) throw noMemory(response);
         // Before the start, Kestrel cannot take more than one buffer of an HTTP/1 response.
         await Http.Response.StartAsync(Http.RequestAborted);
         var (body, unflushed) = (Http.Response.BodyWriter, 0);
-        var heap = size > LongResponse ? new HeapMonitor() : null;
+        // A response keeps its values alive although they are overwritten meanwhile, which no budget counts.
+        var isExhausted = size > LongResponse ? GarbageCollector.WatchForExhaustion() : null;
         foreach (var piece in pieces)
         {
             for (int at = 0, length; at < piece.Length; at += length)
@@ -190,33 +194,46 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
                 body.Advance(length);
                 if ((unflushed += length) < Pieces.Size) continue;
                 unflushed = 0;
-                await FlushAsync(budget.Timeout, heap);
+                await FlushAsync(budget.Timeout, isExhausted);
             }
         }
 
-        await FlushAsync(budget.Timeout, heap);
+        await FlushAsync(budget.Timeout, isExhausted);
     }
 
     /// <summary>Sends what has been written. It aborts the call if the client reads nothing for too long, or for a few
     /// seconds while others wait for memory.</summary>
     /// <param name="timeout">What is too long.</param>
-    /// <param name="heap">For a response whose values may be overwritten, and then only it keeps them.</param>
-    protected async Task FlushAsync(TimeSpan timeout, HeapMonitor? heap = null)
+    /// <param name="isExhausted">Whether the heap has no space for the response any more.</param>
+    protected async Task FlushAsync(TimeSpan timeout, Func<bool>? isExhausted = null)
     {
         Task flush = Http.Response.BodyWriter.FlushAsync(Http.RequestAborted).AsTask();
-        for (var since = Stopwatch.GetTimestamp(); ;)
+        // The buffer of HTTP/1 is the socket's, which only shows that it is full. A large response has reserved it.
+        var buffer = !flush.IsCompleted && timeout == TimeSpan.MaxValue && !HttpProtocol.IsHttp2(Http.Request.Protocol)
+            ? budget.Connections
+            : null;
+        buffer?.Add(SendingBytes);
+        try
         {
-            var waited = Stopwatch.GetElapsedTime(since);
-            if (heap?.IsExhausted() is true || waited >= timeout || (waited >= ContendedTimeout && budget.IsContended))
+            for (var since = Stopwatch.GetTimestamp(); ;)
             {
-                Http.Abort();
-                await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                throw new OperationCanceledException();
-            }
+                var waited = Stopwatch.GetElapsedTime(since);
+                if (isExhausted?.Invoke() is true || ConnectionBuffers.IsOverdrawn(buffer) || waited >= timeout
+                    || (waited >= ContendedTimeout && budget.IsContended))
+                {
+                    Http.Abort();
+                    await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    throw new OperationCanceledException();
+                }
 
-            await flush.WaitAsync(TimeSpan.FromMilliseconds(heap is null ? 1000 : 100))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (flush.IsCompleted) break;
+                await flush.WaitAsync(TimeSpan.FromMilliseconds(isExhausted is null ? 1000 : 100))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (flush.IsCompleted) break;
+            }
+        }
+        finally
+        {
+            buffer?.Return(SendingBytes);
         }
 
         await flush;

@@ -34,8 +34,11 @@ internal sealed record WebPort(string Name, string Host, int Port, string Remedy
     /// <summary>The most connections at once.</summary>
     public required int MaxConnections { get; init; }
 
-    /// <summary>The memory for its connections; null for a port that probes must always reach.</summary>
+    /// <summary>The memory for its connections; null outside a node.</summary>
     public ByteBudget? Memory { get; init; }
+
+    /// <summary>The connections that it admits although no memory is free.</summary>
+    public int Spared { get; init; } = PortConnections.ForOperators;
 
     /// <summary>The port's certificates; null for a port without TLS.</summary>
     public NodeCredentials? Credentials { get; init; }

@@ -23,7 +23,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly PortConnections _connections = new(port.MaxConnections, port.Memory);
+    private readonly PortConnections _connections = new(port.MaxConnections, port.Memory, port.Spared);
     private KestrelServer? _kestrel;
 
     /// <summary>Cancelled when the server begins to stop. It should end the front's streams.</summary>
@@ -92,6 +92,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     {
         listen.Protocols = port.Protocols;
         listen.Use(next => connection => KeepPlaceAsync(connection, next));
+        listen.Use(next => connection => ConnectionBuffers.RunAsync(connection, next, port.Memory));
         listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
         if (hasTls)
         {

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Reads;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -113,9 +114,18 @@ internal sealed class ReadService(
 
     private void Answer(ICaller caller, ReadAnswer answer) => context.Emit(new Effect.AnswerRead(caller, answer));
 
-    private void Answer(ICaller caller, ScanRequest scan) => context.Emit(
-        new Effect.AnswerScan(
-            caller, _queries.Answer(caller.Share.Principal, scan), scan.History is null ? null : scan));
+    private void Answer(ICaller caller, ScanRequest scan)
+    {
+        if (context.Pages.IsUsedUp && scan is { MaxItems: > PageBudget.SmallPage } or { History: not null })
+        {
+            Refuse(caller, scan, ReadStatus.Busy);
+            return;
+        }
+
+        var page = _queries.Answer(caller.Share.Principal, scan);
+        context.Pages.Add(page.Items.Count + (page.History is { } past ? past.Entries.Count + past.Changes.Count : 0));
+        context.Emit(new Effect.AnswerScan(caller, page, scan.History is null ? null : scan));
+    }
 
     private void Refuse(ICaller caller, ScanRequest scan, ReadStatus status, string? text = null) =>
         context.Emit(new Effect.AnswerScan(caller, new ScanReply(scan.Id, status, [], default, Text: text)));

@@ -115,8 +115,15 @@ internal sealed class Leadership(
         {
             _heldLookUps--;
             var results = lookUp.Requests.Select(request => new WriteLookup(
-                machine.AnswerTo(request) ?? (mayDeny ? DenialOf(request) : null), machine.SpaceFor(request)));
+                AnswerTo(request) ?? (mayDeny ? DenialOf(request) : null), machine.SpaceFor(request)));
             if (IsOfTenure(lookUp)) Tell(new SequencerInput.LookedUp([.. results], TakeStatus()));
+        }
+
+        WriteAnswer? AnswerTo(WriteRequest request)
+        {
+            var answer = machine.AnswerTo(request, omitsResults: context.Pages.IsUsedUp);
+            context.Pages.AddBytes(RangesCodec.SizeOf(answer?.Transaction));
+            return answer;
         }
     }
 

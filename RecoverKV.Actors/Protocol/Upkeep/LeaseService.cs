@@ -130,10 +130,18 @@ internal sealed class LeaseService(
         return held;
     }
 
-    private void Answer(Held held) => context.Emit(new Effect.AnswerLeases(
-        held.Caller,
-        new LeaseReply(
-            held.Request.Id, ReadStatus.Done, machine.Leases.Answer(context.Now, held.Principal, held.Request))));
+    private void Answer(Held held)
+    {
+        if (context.Pages.IsUsedUp && held.Request.Question != LeaseQuestion.KeepAlive)
+        {
+            Refuse(held);
+            return;
+        }
+
+        var leases = machine.Leases.Answer(context.Now, held.Principal, held.Request);
+        foreach (var state in leases) context.Pages.Add(1 + state.Keys.Count);
+        context.Emit(new Effect.AnswerLeases(held.Caller, new LeaseReply(held.Request.Id, ReadStatus.Done, leases)));
+    }
 
     private void Refuse(Held held) =>
         context.Emit(new Effect.AnswerLeases(held.Caller, new LeaseReply(held.Request.Id, ReadStatus.NotAlive, [])));

@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.State;
 internal static class AccessQueries
 {
     // A page of the longest names fits in the smallest frame.
-    private const int PageNames = 256;
+    public const int PageNames = 256;
 
     public static AccessReply Answer(AccessState state, Principal principal, AccessRequest request)
     {

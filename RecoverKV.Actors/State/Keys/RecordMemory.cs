@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using RecoverKV.Actors.Collection;
 
 namespace RecoverKV.Actors.State;
 
@@ -38,10 +39,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 
     private const int Removed = -1;
 
-    // With a limit, .NET reports that as the available memory. The threshold is 90% of the whole.
-    private static readonly Lazy<bool> IsHeapLimited = new(static () =>
-        GC.GetGCMemoryInfo() is var gc && gc.TotalAvailableMemoryBytes <= gc.HighMemoryLoadThresholdBytes);
-
     private readonly Paged<Segment> _segments = new();
     private readonly Stack<int> _freeSegments = new();
     private int _last = -1;
@@ -54,9 +51,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         public int Live { get; set; }
         public readonly int FreeBytes => Bytes.Length - Used;
     }
-
-    /// <summary>Whether the heap of the process has a limit. The first call decides.</summary>
-    public static bool HasHeapLimit => IsHeapLimited.Value;
 
     /// <summary>The size of the live records.</summary>
     public long LiveBytes { get; private set; }
@@ -81,11 +75,8 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <remarks>Pinning puts large arrays on a heap apart from short-lived ones, which would leave gaps between them
     /// that are not returned to the operating system. That heap is never compacted, so under a heap limit its own gaps
     /// could take all the memory.</remarks>
-    public static byte[] Allocate(int size)
-    {
-        HeapCheck.Run();
-        return GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4 && !HasHeapLimit);
-    }
+    public static byte[] Allocate(int size) =>
+        GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4 && !GarbageCollector.HasHeapLimit);
 
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {

@@ -73,6 +73,20 @@ internal static class RangesCodec
     /// <summary>Roughly the bytes that it takes on the wire.</summary>
     internal static int SizeOf(KeyValue item) => item.Key.Length + item.Value.Length + 64;
 
+    /// <inheritdoc cref="SizeOf(KeyValue)"/>
+    internal static long SizeOf(TransactionOutcome? transaction)
+    {
+        if (transaction is null) return 0;
+        long size = 16;
+        foreach (var outcome in transaction.Outcomes)
+        {
+            size += 16 + SizeOf(outcome.Transaction);
+            foreach (var item in outcome.Items) size += SizeOf(item);
+        }
+
+        return size;
+    }
+
     internal static void Write(WireWriter writer, int field, KeyValue item)
     {
         var mark = writer.Begin(field);

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Collection;
 
 namespace RecoverKV.Host.Bench.Reporting;
 
@@ -24,7 +25,7 @@ internal static class ThisMachine
         FirstLine("/proc/cpuinfo", "model name")?.Split(':', 2)[^1].Trim()
             ?? RuntimeInformation.ProcessArchitecture.ToString(),
         Environment.ProcessorCount,
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
+        GarbageCollector.HeapLimit,
         RuntimeInformation.FrameworkDescription,
         FirstLine("/proc/loadavg", "") is { } load ? string.Join(' ', load.Split(' ').Take(3)) : null);
 

@@ -110,7 +110,7 @@ internal static class NodeCommand
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
-        GcTuner.Start(settings.Memory);
+        settings.Memory.ManageHeap();
         if (settings.Members.Count > 1 || settings.Pool.IsJoining) StackTraces.Prepare();
         try
         {

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
@@ -29,7 +30,7 @@ internal sealed class ChainWriter(
     private const int MaxCompared = 4;
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly int _segmentBytes = (int)(node.Settings.Memory.Log / 4);
+    private readonly int _segmentBytes = (int)(node.Settings.Memory.Cap(Use.Log) / 4);
 
     // The uploaded log has no gap from _logFrom to _end. The digest of _end is 0 if it is not known.
     private long _logFrom;

@@ -131,17 +131,18 @@ internal sealed class AuthService(Backend backend)
         return new() { Header = await backend.HeaderAsync(cancellation), Roles = { names } };
     }
 
-    private static async Task<List<string>> NamesAsync(
-        Caller caller, AccessQuestion question, CancellationToken cancellation)
-    {
-        var names = new List<string>();
-        while (true)
+    private static Task<List<string>> NamesAsync(
+        Caller caller, AccessQuestion question, CancellationToken cancellation) => caller.Response.CollectAsync(
+        async () =>
         {
-            var page = await caller.AskAsync(question, names.Count == 0 ? "" : names[^1], cancellation);
-            names.AddRange(page.Names);
-            if (!page.More) return names;
-        }
-    }
+            for (var names = new List<string>(); ;)
+            {
+                var page = await caller.AskAsync(question, names.Count == 0 ? "" : names[^1], cancellation);
+                names.AddRange(page.Names);
+                if (!page.More) return names;
+            }
+        },
+        cancellation);
 
     // The rule of the method has been checked, so only root can make the node spend this time.
     private Task<ReadOnlyMemory<byte>> HashAsync(

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Requests;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
@@ -9,7 +10,8 @@ using RecoverKV.Server.Web;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>The client of one call. Requests that are made through it are that client's own, so the node checks them.
-/// Thread-safe.</summary>
+/// It reserves the memory for each page of keys, leases or names before it reads it. Only its other requests may be
+/// concurrent.</summary>
 /// <remarks>While authentication is disabled, its credentials are ignored and all callers share the anonymous
 /// session. A request that is refused because authentication has just been enabled has changed nothing, so it is
 /// repeated with the credentials.</remarks>
@@ -21,10 +23,23 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     // No key is in it, so its only result is the revision.
     private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
 
+    // A lease or a name in a list takes this much less memory than a key.
+    private const int ListedPerKey = 4;
+
     private volatile Principal? _principal = known;
 
+    /// <summary>Its call; null for the node itself.</summary>
+    public RpcCall? Call { get; init; }
+
     /// <summary>What its connection holds; null for the node itself.</summary>
-    public ClientShare? Share { get; init; }
+    public ClientShare? Share => Call?.Share;
+
+    /// <summary>The memory of the pages that it has read.</summary>
+    public ResponseMemory Response =>
+        Call?.Response ?? throw new InvalidOperationException("Only a call has memory for a response.");
+
+    /// <summary>The same call with the node's own rights.</summary>
+    public Caller AsNode => new(backend, default, Principal.Node) { Call = Call };
 
     /// <summary>Where it is.</summary>
     public Origin Origin => credentials.Origin;
@@ -45,12 +60,19 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
             },
             action, cancellation);
 
-    /// <summary>One page of a scan on this node.</summary>
-    /// <exception cref="RpcException">The scan is refused, its revision is not available, or the node has no read
-    /// lease.</exception>
-    public ValueTask<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation) => RunAsync(
-        static (backend, principal, request, cancellation) => backend.ScanAsync(principal, request, cancellation),
-        request, cancellation);
+    /// <summary>One page of a scan on this node. It may be smaller while memory is short.</summary>
+    /// <exception cref="RpcException">The scan is refused, its revision is not available, the node has no read lease,
+    /// or there is no memory for the page.</exception>
+    public async ValueTask<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation)
+    {
+        if (request.Query is { CountOnly: true }) return await PageAsync(request, cancellation);
+        var most = Response.ReservePage(request.Range.Single is null ? request.MaxItems : 1);
+        var page = await PageAsync(request with { MaxItems = most }, cancellation);
+        var bytes = 0L;
+        foreach (var item in page.Items.Items()) bytes += item.Key.Length + item.Version.Value.Length;
+        Response.Add(page.Items.Count, bytes);
+        return page;
+    }
 
     /// <summary>The revision that a read of this consistency would see now.</summary>
     public Task<long> RevisionAsync(ReadConsistency consistency, CancellationToken cancellation) =>
@@ -59,7 +81,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     /// <summary>The same, unless the caller may not read this range.</summary>
     public async Task<long> RevisionAsync(
         KeyRange range, ReadConsistency consistency, CancellationToken cancellation) =>
-        (await ScanAsync(new ScanRequest(0, consistency, default, 1, Range: range), cancellation)).Revision;
+        (await PageAsync(new ScanRequest(0, consistency, default, 1, Range: range), cancellation)).Revision;
 
     /// <summary>Fails unless the caller may read these ranges, which its own requests may not have touched.</summary>
     public async Task CheckReadsAsync(IEnumerable<KeyRange> ranges, CancellationToken cancellation)
@@ -74,31 +96,36 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     {
         var isChecked = backend.IsAuthEnabled;
         if (isChecked) await RequireAsync(Requirement.User, "show a lease", cancellation);
-        var asker = isChecked ? new Caller(backend, default, Principal.Node) { Share = Share } : this;
-        var leases = await asker.LeasesAsync(LeaseQuestion.Show, id, cancellation);
+        var leases = await (isChecked ? AsNode : this).AskAsync(LeaseQuestion.Show, id, cancellation);
         return leases is [var lease] ? lease with { Keys = [], MoreKeys = false } : null;
     }
 
-    /// <summary>Renews, shows or lists leases, and returns those that exist.</summary>
+    /// <summary>Renews a lease; null if there is none.</summary>
+    public async ValueTask<LeaseState?> RenewAsync(long id, CancellationToken cancellation) =>
+        (await AskAsync(LeaseQuestion.KeepAlive, id, cancellation)).FirstOrDefault();
+
+    /// <summary>A lease with its keys, or a page of the leases from an id on.</summary>
     public async ValueTask<LeaseState[]> LeasesAsync(LeaseQuestion question, long id, CancellationToken cancellation)
     {
-        if (Share is not null) await Share.LeaseRequests.WaitAsync(cancellation);
-        try
-        {
-            return await RunAsync(
-                (backend, principal, id, end) => backend.AskAsync(principal, question, id, end), id, cancellation);
-        }
-        finally
-        {
-            Share?.LeaseRequests.Release();
-        }
+        if (question == LeaseQuestion.List) Response.Reserve(2 * ClientLimits.BatchItems / ListedPerKey);
+        var leases = await AskAsync(question, id, cancellation);
+        // The number of a lease's keys is only known now.
+        Response.Add(leases.Length / ListedPerKey + leases.Sum(lease => lease.Keys.Count), 0);
+        Response.Reserve(0);
+        return leases;
     }
 
     /// <summary>Reads users or roles.</summary>
-    public ValueTask<AccessReply> AskAsync(AccessQuestion question, string name, CancellationToken cancellation) =>
-        RunAsync(
+    public async ValueTask<AccessReply> AskAsync(AccessQuestion question, string name, CancellationToken cancellation)
+    {
+        var isPage = question is AccessQuestion.Users or AccessQuestion.Roles;
+        if (isPage) Response.Reserve(AccessQueries.PageNames);
+        var reply = await RunAsync(
             static (backend, principal, request, cancellation) => backend.AskAsync(principal, request, cancellation),
             new AccessRequest(0, question, name), cancellation);
+        if (isPage) Response.Add(reply.Names.Count / ListedPerKey, 0);
+        return reply;
+    }
 
     /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
     public ValueTask<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
@@ -130,6 +157,24 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     public ValueTask<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) => RunAsync(
         static (backend, principal, call, cancellation) => backend.CallAsync(principal, call, cancellation),
         call, cancellation);
+
+    private ValueTask<ScanReply> PageAsync(ScanRequest request, CancellationToken cancellation) => RunAsync(
+        static (backend, principal, request, cancellation) => backend.ScanAsync(principal, request, cancellation),
+        request, cancellation);
+
+    private async ValueTask<LeaseState[]> AskAsync(LeaseQuestion question, long id, CancellationToken cancellation)
+    {
+        if (Share is not null) await Share.LeaseRequests.WaitAsync(cancellation);
+        try
+        {
+            return await RunAsync(
+                (backend, principal, id, end) => backend.AskAsync(principal, question, id, end), id, cancellation);
+        }
+        finally
+        {
+            Share?.LeaseRequests.Release();
+        }
+    }
 
     private async ValueTask<Principal> VerifyAsync(CancellationToken cancellation) =>
         _principal = await backend.Logins.PrincipalAsync(credentials, cancellation);

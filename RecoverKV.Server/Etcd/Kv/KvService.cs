@@ -17,16 +17,18 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         if (query.Revision == 0)
         {
-            var (outcome, revision) =
-                await OnCurrentAsync(() => reader.ReadAsync(caller, query, consistency, cancellation));
+            var (outcome, revision) = await OnCurrentAsync(() => ReadAsync(consistency));
             return Responses.Range(backend.Header(revision), outcome);
         }
 
         // The header of a read in the past has the current revision.
         var current = await caller.RevisionAsync(query.Range, consistency, cancellation);
         if (query.Revision > current) throw EtcdErrors.Future;
-        var (past, _) = await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation);
+        var (past, _) = await ReadAsync(ReadConsistency.Stale);
         return Responses.Range(backend.Header(current), past);
+
+        Task<(OperationOutcome, long)> ReadAsync(ReadConsistency level) =>
+            caller.Response.CollectAsync(() => reader.ReadAsync(caller, query, level, cancellation), cancellation);
     }
 
     /// <summary>A range in parts of one revision. Only the last has the header, <c>more</c> and the count.</summary>
@@ -156,9 +158,9 @@ internal sealed class KvService(Backend backend, RangeReader reader)
     {
         if (outcome is not { IsOmitted: false })
             outcome = await caller.RunOnHistoryAsync(transaction, before, cancellation);
-        using var size = new ResultSize(backend.Budget);
-        return await new TransactionResults(caller, reader, before, size, cancellation)
-            .CompleteAsync(transaction, outcome);
+        return await caller.Response.CollectAsync(
+            () => new TransactionResults(caller, reader, before, cancellation).CompleteAsync(transaction, outcome),
+            cancellation);
     }
 
     private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
@@ -171,7 +173,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         {
             var before = result.Revision - (outcome.Changed ? 1 : 0);
             // The transaction was permitted at its place in the log, whatever the caller may read by now.
-            outcome = await CompleteAsync(backend.Itself, transaction, outcome, before, cancellation);
+            outcome = await CompleteAsync(caller.AsNode, transaction, outcome, before, cancellation);
             return (backend.Header(result.Revision), outcome);
         }
         catch (RpcException e)

@@ -7,7 +7,7 @@ namespace RecoverKV.Server.Etcd;
 
 /// <summary>Reads ranges of any size from this node at one revision. It reads page by page, so the replica serves other
 /// requests in between. Thread-safe.</summary>
-internal sealed class RangeReader(Backend backend)
+internal sealed class RangeReader
 {
     private const int PageItems = 4096, StreamedItems = 256;
 
@@ -44,31 +44,14 @@ internal sealed class RangeReader(Backend backend)
         // One key beyond the limit shows whether there are more. Sorting by anything but the key needs all of them.
         var isByKey = query.SortBy == SortTarget.Key;
         var wanted = isByKey && query.Limit is > 0 and < long.MaxValue ? query.Limit + 1 : long.MaxValue;
-        var first = Request(query, consistency) with { Reverse = isByKey && query.Descending };
-        var (request, items) = (first, new List<KeyValue>());
-        using var size = new ResultSize(backend.Budget);
+        var request = Request(query, consistency) with { Reverse = isByKey && query.Descending };
+        var (items, before) = (new List<KeyValue>(), caller.Response.Size);
         long revision;
         do
         {
-            var most = (int)Math.Min(query.Range.Single is not null ? 1 : wanted - items.Count, PageItems);
-            if (!size.TryReserve(most))
-            {
-                // A range may turn out to be small, and then does not wait for large ones.
-                if (request.Cursor.IsEmpty) most = ResultSize.FreeItems;
-                else
-                {
-                    (request, items) = (first, []);
-                    await size.RestartAsync(PageItems, cancellation);
-                }
-            }
-
+            var most = (int)Math.Min(wanted - items.Count, PageItems);
             var page = await caller.ScanAsync(request with { MaxItems = most }, cancellation);
-            foreach (var item in page.Items)
-            {
-                items.Add(ItemOf(item));
-                size.Add(items[^1]);
-            }
-
+            foreach (var item in page.Items) items.Add(ItemOf(item));
             (revision, request) = (page.Revision, Next(request, page));
         }
         while (!request.Cursor.IsEmpty && items.Count < wanted);
@@ -79,7 +62,11 @@ internal sealed class RangeReader(Backend backend)
             : query.Changes > 0 ? (await CountAsync(caller, query, ReadConsistency.Stale, cancellation)).Count
             : await CountAtAsync(caller, query.Range, revision, cancellation);
         if (request.Reverse) items.Reverse();
-        return (Finish(query, items, count), revision);
+        var outcome = Finish(query, items, count);
+        if (isByKey) return (outcome, revision);
+        caller.Response.Size = before;
+        caller.Response.Add(outcome.Items.Count, outcome.Items.Sum(item => (long)item.Key.Length + item.Value.Length));
+        return (outcome, revision);
     }
 
     /// <summary>Passes on each page of a query in key order, at a revision that this node has, before it reads the
@@ -92,7 +79,7 @@ internal sealed class RangeReader(Backend backend)
         for (long read = 0; ;)
         {
             var most = (int)Math.Min(limit - read, StreamedItems);
-            var page = await caller.ScanAsync(request with { MaxItems = most }, cancellation);
+            var page = await PassingPageAsync(caller, request with { MaxItems = most }, cancellation);
             KeyValue[] items = [.. page.Items.Select(ItemOf)];
             (read, request) = (read + items.Length, Next(request, page));
             if (request.Cursor.IsEmpty) return new OperationOutcome(items, read);
@@ -114,11 +101,21 @@ internal sealed class RangeReader(Backend backend)
         var request = Request(new RangeQuery { Range = range, Revision = revision }, ReadConsistency.Stale);
         do
         {
-            var page = await caller.ScanAsync(request, cancellation);
+            var page = await PassingPageAsync(caller, request, cancellation);
             foreach (var item in page.Items) yield return ItemOf(item);
             request = Next(request, page);
         }
         while (!request.Cursor.IsEmpty);
+    }
+
+    // A page that is dropped before the next is read. They take turns in one reservation.
+    private static async Task<ScanReply> PassingPageAsync(
+        Caller caller, ScanRequest request, CancellationToken cancellation)
+    {
+        var before = caller.Response.Size;
+        var page = await caller.ScanAsync(request, cancellation);
+        caller.Response.Size = before;
+        return page;
     }
 
     private static ScanRequest Request(RangeQuery query, ReadConsistency consistency) => new(

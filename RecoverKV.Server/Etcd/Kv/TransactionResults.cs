@@ -11,10 +11,9 @@ namespace RecoverKV.Server.Etcd;
 /// <param name="caller">Reads the keys.</param>
 /// <param name="reader">Reads this node's history.</param>
 /// <param name="revision">The revision just before the transaction.</param>
-/// <param name="size">Counts the keys in the outcome.</param>
 /// <param name="cancellation">Ends the reads.</param>
 internal sealed class TransactionResults(
-    Caller caller, RangeReader reader, long revision, ResultSize size, CancellationToken cancellation)
+    Caller caller, RangeReader reader, long revision, CancellationToken cancellation)
 {
     private long _changes;
 
@@ -31,7 +30,6 @@ internal sealed class TransactionResults(
         foreach (var (operation, its) in operations.Zip(outcome.Outcomes))
         {
             outcomes.Add(await CompleteAsync(operation, its));
-            foreach (var item in outcomes[^1].Items) size.Add(item);
             _changes += operation switch
             {
                 TransactionOperation.Put => 1,

@@ -53,7 +53,7 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         var credentials = new CallerCredentials(call.Http);
         var caller = new Caller(backend, credentials, rule == AccessRule.Open ? Principal.Anonymous : null)
         {
-            Share = call.Share,
+            Call = call,
         };
         var requirement = rule switch
         {

@@ -51,15 +51,14 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
         });
 
     /// <summary>A method with a stream of responses.</summary>
-    public static EtcdMethod Stream<TRequest>(
+    public static EtcdMethod Stream(
         string name, string[] paths, AccessRule rule, Admission admission,
-        Func<Caller, IAsyncEnumerable<TRequest>, RpcCall, CancellationToken, Task> serve)
-        where TRequest : class, IMessage<TRequest>, new() =>
+        Func<Caller, RpcCall, CancellationToken, Task> serve) =>
         new(name, paths, rule, call => admission.RunStreamAsync(call.Http, async end =>
         {
             var caller = await admission.AuthorizeAsync(call, name, rule, end);
             await call.BeginStreamAsync();
-            await serve(caller, call.ReadAllAsync<TRequest>(end), call, end);
+            await serve(caller, call, end);
         }))
         { IsStream = true };
 

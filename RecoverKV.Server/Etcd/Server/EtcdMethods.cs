@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using RecoverKV.Server.Web;
 using static RecoverKV.Server.Etcd.AccessRule;
 
 namespace RecoverKV.Server.Etcd;
@@ -19,16 +20,16 @@ internal sealed class EtcdMethods
         var (kv, leases) = (new KvService(backend, reader), new LeaseService(backend));
         var (members, concurrency) = (new MemberService(backend), new ConcurrencyService(backend, reader, kv, leases));
         AddKeys(kv);
-        _all.Add(EtcdMethod.Stream<Api.WatchRequest>(
-            $"{Core}.Watch/Watch", ["watch"], Requests, admission, async (caller, requests, call, end) =>
+        _all.Add(EtcdMethod.Stream(
+            $"{Core}.Watch/Watch", ["watch"], Requests, admission, async (caller, call, end) =>
             {
                 using var session = new WatchSession(
                     backend, caller,
-                    response => call.BufferAsync(call is Web.GrpcCall ? Responses.Encoded(response) : response),
+                    response => call.BufferAsync(call is GrpcCall ? Responses.Encoded(response) : response),
                     call.SendBufferedAsync);
-                await session.RunAsync(requests, end);
+                await session.RunAsync(call.ReadAllAsync<Api.WatchRequest>(end), end);
             }));
-        AddLeases(leases);
+        AddLeases(leases, backend.Budget);
         AddMembers(members);
         AddMaintenance(maintenance, members, new SnapshotService(backend));
         AddAuth(new AuthService(backend));
@@ -54,15 +55,17 @@ internal sealed class EtcdMethods
             $"{service}/Compact", ["kv/compaction"], Root, kv.CompactAsync);
     }
 
-    private void AddLeases(LeaseService leases)
+    private void AddLeases(LeaseService leases, CallBudget budget)
     {
         const string service = $"{Core}.Lease";
         Add<Api.LeaseGrantRequest, Api.LeaseGrantResponse>(
             $"{service}/LeaseGrant", ["lease/grant"], User, leases.GrantAsync);
         Add<Api.LeaseRevokeRequest, Api.LeaseRevokeResponse>(
             $"{service}/LeaseRevoke", ["lease/revoke", "kv/lease/revoke"], Requests, leases.RevokeAsync);
-        AddStream<Api.LeaseKeepAliveRequest, Api.LeaseKeepAliveResponse>(
-            $"{service}/LeaseKeepAlive", ["lease/keepalive"], Requests, leases.KeepAliveAsync);
+        _all.Add(EtcdMethod.Stream(
+            $"{service}/LeaseKeepAlive", ["lease/keepalive"], Requests, _admission,
+            (caller, call, end) => Pipeline.RunAsync<Api.LeaseKeepAliveRequest, Api.LeaseKeepAliveResponse>(
+                call, budget, (request, end) => leases.KeepAliveAsync(caller, request, end), end)));
         Add<Api.LeaseTimeToLiveRequest, Api.LeaseTimeToLiveResponse>(
             $"{service}/LeaseTimeToLive", ["lease/timetolive", "kv/lease/timetolive"], User, leases.TimeToLiveAsync);
         Add<Api.LeaseLeasesRequest, Api.LeaseLeasesResponse>(
@@ -177,7 +180,7 @@ internal sealed class EtcdMethods
         Func<Caller, IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        _all.Add(EtcdMethod.Stream<TRequest>(
+        _all.Add(EtcdMethod.Stream(
             name, paths, rule, _admission,
-            (caller, requests, call, end) => serve(caller, requests, call.SendAsync, end)));
+            (caller, call, end) => serve(caller, call.ReadAllAsync<TRequest>(end), call.SendAsync, end)));
 }

@@ -122,11 +122,12 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
             ModRevision = putAt,
         };
         var delete = new Api.RequestOp { RequestDeleteRange = new() { Key = key } };
+        var request = new Api.TxnRequest { Compare = { isUnchanged }, Success = { delete } };
         do
         {
             try
             {
-                await kv.TxnAsync(backend.Itself, new() { Compare = { isUnchanged }, Success = { delete } }, default);
+                await backend.Itself.WriteAsync(new RequestTranslator(backend.Limits).Transaction(request), default);
                 return;
             }
             catch (RpcException)

@@ -18,7 +18,10 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
     protected override async Task<(IReadOnlyList<KeyValue> Found, long Revision)> ReadAsync(
         RangeQuery query, CancellationToken cancellation)
     {
-        var (found, revision) = await reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation);
+        // Only one contender is kept while the call waits.
+        using var memory = caller.Response;
+        var (found, revision) = await memory.CollectAsync(
+            () => reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation), cancellation);
         return (found.Items, revision);
     }
 

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -10,9 +9,6 @@ internal sealed class LeaseService(Backend backend)
 {
     // As in etcd with its default election timeout, a shorter lease could expire during a fail-over.
     private const long MinSeconds = 2;
-
-    // Keep-alives of one stream that may be in flight. The first one of a lease waits for a log entry.
-    private const int KeepAlivesInFlight = 256;
 
     public async Task<Api.LeaseGrantResponse> GrantAsync(
         Caller caller, Api.LeaseGrantRequest request, CancellationToken cancellation)
@@ -47,37 +43,13 @@ internal sealed class LeaseService(Backend backend)
         return new Api.LeaseRevokeResponse { Header = backend.Header(result.Revision) };
     }
 
-    /// <summary>Answers the keep-alives of a stream in order. A lease that is gone has the TTL 0.</summary>
-    public async Task KeepAliveAsync(
-        Caller caller, IAsyncEnumerable<Api.LeaseKeepAliveRequest> requests,
-        Func<Api.LeaseKeepAliveResponse, Task> send, CancellationToken cancellation)
+    /// <summary>A lease that is gone has the TTL 0.</summary>
+    public async Task<Api.LeaseKeepAliveResponse> KeepAliveAsync(
+        Caller caller, Api.LeaseKeepAliveRequest request, CancellationToken cancellation)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var responses = Channel.CreateBounded<Task<Api.LeaseKeepAliveResponse>>(KeepAlivesInFlight);
-        var reading = ReadAsync();
-        try
-        {
-            await foreach (var response in responses.Reader.ReadAllAsync(cancellation)) await send(await response);
-        }
-        finally
-        {
-            await end.CancelAsync();
-            await reading;
-        }
-
-        async Task ReadAsync()
-        {
-            try
-            {
-                await foreach (var request in requests.WithCancellation(end.Token))
-                    await responses.Writer.WriteAsync(RenewAsync(caller, request.ID, end.Token), end.Token);
-                responses.Writer.Complete();
-            }
-            catch (Exception e)
-            {
-                responses.Writer.Complete(e);
-            }
-        }
+        var lease = await caller.RenewAsync(request.ID, cancellation);
+        var status = await backend.RecentStatusAsync(cancellation);
+        return new() { Header = backend.Header(status.Revision), ID = request.ID, TTL = Seconds(lease) };
     }
 
     /// <summary>A lease that is gone has the TTL -1.</summary>
@@ -85,69 +57,55 @@ internal sealed class LeaseService(Backend backend)
         Caller caller, Api.LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
         var lease = request.Keys
-            ? (await caller.LeasesAsync(LeaseQuestion.Show, request.ID, cancellation)).FirstOrDefault()
+            ? await caller.Response.CollectAsync(() => WithKeysAsync(caller, request.ID, cancellation), cancellation)
             : await caller.LeaseWithoutKeysAsync(request.ID, cancellation);
-        var keys = lease is null ? []
-            : lease.MoreKeys ? await ScanKeysAsync(caller, request.ID, cancellation)
-            : lease.Keys;
         return new Api.LeaseTimeToLiveResponse
         {
             Header = await HeaderAsync(cancellation),
             ID = request.ID,
             TTL = lease?.Left / 1000 ?? -1,
             GrantedTTL = Seconds(lease),
-            Keys = { keys.Select(key => Responses.Bytes(key.Bytes)) },
+            Keys = { (lease?.Keys ?? []).Select(key => Responses.Bytes(key.Bytes)) },
         };
     }
 
-    public async Task<Api.LeaseLeasesResponse> LeasesAsync(
-        Caller caller, Api.LeaseLeasesRequest _, CancellationToken cancellation)
-    {
-        var leases = new List<LeaseState>();
-        for (var last = 0L; last < long.MaxValue; last = leases[^1].Lease)
+    public Task<Api.LeaseLeasesResponse> LeasesAsync(
+        Caller caller, Api.LeaseLeasesRequest _, CancellationToken cancellation) => caller.Response.CollectAsync(
+        async () =>
         {
-            if (await caller.LeasesAsync(LeaseQuestion.List, last + 1, cancellation) is not [_, ..] page) break;
-            leases.AddRange(page);
-        }
+            var response = new Api.LeaseLeasesResponse();
+            for (var last = 0L; last < long.MaxValue; last = response.Leases[^1].ID)
+            {
+                if (await caller.LeasesAsync(LeaseQuestion.List, last + 1, cancellation) is not [_, ..] page) break;
+                response.Leases.AddRange(page.Select(lease => new Api.LeaseStatus { ID = lease.Lease }));
+            }
 
-        return new Api.LeaseLeasesResponse
-        {
-            Header = await HeaderAsync(cancellation),
-            Leases = { leases.Select(lease => new Api.LeaseStatus { ID = lease.Lease }) },
-        };
-    }
+            response.Header = await HeaderAsync(cancellation);
+            return response;
+        },
+        cancellation);
 
     // A lease of the native API may be shorter than a second, and 0 would mean that it is gone.
     private static long Seconds(LeaseState? lease) => lease is null ? 0 : Math.Max(1, lease.TimeToLive / 1000);
 
-    private async Task<Api.LeaseKeepAliveResponse> RenewAsync(Caller caller, long id, CancellationToken cancellation)
+    private static async Task<LeaseState?> WithKeysAsync(Caller caller, long id, CancellationToken cancellation)
     {
-        var lease = (await caller.LeasesAsync(LeaseQuestion.KeepAlive, id, cancellation)).FirstOrDefault();
-        var status = await backend.RecentStatusAsync(cancellation);
-        return new Api.LeaseKeepAliveResponse
+        var lease = (await caller.LeasesAsync(LeaseQuestion.Show, id, cancellation)).FirstOrDefault();
+        if (lease is not { MoreKeys: true }) return lease;
+        // Its keys do not fit into one native message. The search needs all keys, and the caller only the right to
+        // those that it finds.
+        var (node, keys) = (caller.AsNode, new List<Key>());
+        (lease, caller.Response.Size) = (lease with { Keys = keys }, default);
+        var revision = await node.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+        await foreach (var item in RangeReader.ScanAsync(node, KeyRange.All, revision, cancellation))
         {
-            Header = backend.Header(status.Revision),
-            ID = id,
-            TTL = Seconds(lease)
-        };
-    }
-
-    // For a lease whose keys do not fit into one native message. The search needs all keys, and the caller only the
-    // right to those that it finds.
-    private async Task<IReadOnlyList<Key>> ScanKeysAsync(Caller caller, long lease, CancellationToken cancellation)
-    {
-        var revision = await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
-        using var size = new ResultSize(backend.Budget);
-        var keys = new List<Key>();
-        await foreach (var item in RangeReader.ScanAsync(backend.Itself, KeyRange.All, revision, cancellation))
-        {
-            if (item.Lease != lease) continue;
-            size.Add(item with { Value = default });
+            if (item.Lease != id) continue;
+            caller.Response.Add(1, item.Key.Length);
             keys.Add(item.Key);
         }
 
         await caller.CheckReadsAsync(keys.Select(KeyRange.Only), cancellation);
-        return keys;
+        return lease;
     }
 
     private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>

@@ -7,7 +7,6 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Checkpoints;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using RecoverKV.Server.Etcd.Snapshots;
 using RecoverKV.Server.Web;
 
@@ -20,9 +19,6 @@ internal sealed class SnapshotService(Backend backend)
 {
     // Not a small message, so a client that stops reading is cut off.
     private const int BlobBytes = 256 * 1024, BlobsAhead = 4;
-
-    // Each snapshot holds its buffers and an index of the versions. One that needs more than all of this runs alone.
-    private static readonly ByteBudget Memory = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
 
     // Making the index takes several times its memory, so the key spaces take turns.
     private static readonly Lock Indexing = new();
@@ -40,9 +36,11 @@ internal sealed class SnapshotService(Backend backend)
                 client => HoldAsync(client, checkpoints, reader, cancellation), cancellation);
             var index = backend.Settings.Etcd.HasEtcdSnapshots ? info.Totals.Keys + info.Totals.Changes : 0;
             var bytes = 2 * BlobsAhead * BlobBytes + EtcdExport.BytesPerVersion * index;
-            using var memory = new Reservation(Memory);
+            // One that needs more than the whole budget runs alone.
+            using var memory = new Reservation(backend.Budget.Snapshots);
             if (!await memory.WaitForAsync(bytes, TimeSpan.FromHours(1), cancellation))
                 throw Failed(StatusCode.ResourceExhausted, "other snapshots are using the memory for it");
+            memory.GrowTo(bytes);
             var (length, write) = await OwnThread.Run(() => Prepare(file, info, cancellation), cancellation);
             await SendAsync(length, write, backend.Header(info.Totals.Revision), send, cancellation);
         }

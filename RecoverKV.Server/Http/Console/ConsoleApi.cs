@@ -6,6 +6,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace RecoverKV.Server.Http.WebConsole;
@@ -22,8 +23,11 @@ internal sealed class ConsoleApi : IAsyncDisposable
     /// <summary>The refusal of an edit.</summary>
     public const string ReadOnly = "the console is read-only: set recoverkv.http.console = read-write to allow edits";
 
-    // Each may hold a few MiB.
-    private const int MaxConcurrentCalls = 8;
+    // A call that waits for its turn holds what has arrived of its request.
+    private const int MaxConcurrentCalls = 8, MaxWaitingCalls = 64;
+
+    // A call's client, and a page of its response.
+    private const int CallBytes = 96 * 1024;
 
     // The copies of a request on its way to the sequencer.
     private const int MemoryPerByte = 5;
@@ -43,6 +47,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private readonly CancellationToken _stopping;
     private readonly ClusterMonitor _monitor;
     private readonly ConsoleLogins _logins;
+    private int _waitingCalls;
 
     public ConsoleApi(NodeStore node, CancellationToken stopping)
     {
@@ -126,7 +131,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
             http, async (client, get, who, end) => await SingleKey.GetAsync(client, get, end) with
             {
                 MayWrite = MayWrite(who, "", get.Key),
-            }, ended),
+            }, ended, workBytes: 2L * LongestWrite),
         ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(
             http, (client, list, who, end) => LeaseList.ReadAsync(client, list, _logins.Readable(who), end), ended),
         ConsoleOperation.Users => CallAsync<AccessList.Request, AccessList.Page<AccessList.UserRow>>(
@@ -212,12 +217,13 @@ internal sealed class ConsoleApi : IAsyncDisposable
         long workBytes = 0)
     {
         var principal = await _logins.PrincipalAsync(http);
-        if (!await _calls.WaitAsync(Deadline, ended))
+        if (!await WaitForTurnAsync(ended))
             throw new BadHttpRequestException("the console is busy with other requests", Status429TooManyRequests);
         try
         {
-            using var memory = _node.Budget.ForRequest();
-            var bytes = workBytes + MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
+            using var memory = new Reservation(_node.Budget.Requests);
+            var length = Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
+            var bytes = CallBytes + workBytes + MemoryPerByte * length;
             if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
                 throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
@@ -226,6 +232,19 @@ internal sealed class ConsoleApi : IAsyncDisposable
         finally
         {
             _calls.Release();
+        }
+    }
+
+    private async Task<bool> WaitForTurnAsync(CancellationToken ended)
+    {
+        try
+        {
+            return Interlocked.Increment(ref _waitingCalls) <= MaxWaitingCalls
+                && await _calls.WaitAsync(Deadline, ended);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waitingCalls);
         }
     }
 

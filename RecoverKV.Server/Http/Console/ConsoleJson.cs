@@ -1,9 +1,12 @@
+using System.Buffers;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
@@ -25,16 +28,26 @@ internal static class ConsoleJson
 
     /// <summary>Reads the body of a request.</summary>
     /// <exception cref="JsonException">It is not a <typeparamref name="T"/>.</exception>
-    public static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken cancellation) =>
-        (T?)await JsonSerializer.DeserializeAsync(http.Request.Body, typeof(T), Types, cancellation)
-        ?? throw new JsonException("expected an object, got null");
+    public static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken cancellation)
+    {
+        // Here and below, the serializer's own buffers would stay in .NET's shared pool, outside the memory account.
+        using var body = new MemoryStream();
+        await http.Request.BodyReader.CopyToAsync(body, cancellation);
+        var json = body.GetBuffer().AsSpan(0, (int)body.Length);
+        if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
+        return (T?)JsonSerializer.Deserialize(json, typeof(T), Types)
+            ?? throw new JsonException("expected an object, got null");
+    }
 
     /// <summary>Sends a value as one line. A stream sends several.</summary>
     public static async Task WriteLineAsync<T>(HttpContext http, T value, CancellationToken cancellation)
     {
         if (!http.Response.HasStarted) http.Response.ContentType ??= "application/json";
-        await JsonSerializer.SerializeAsync(http.Response.Body, value, typeof(T), Types, cancellation);
-        await http.Response.WriteAsync("\n", cancellation);
+        var line = new ArrayBufferWriter<byte>();
+        await using (var json = new Utf8JsonWriter(line)) JsonSerializer.Serialize(json, value, typeof(T), Types);
+        line.Write("\n"u8);
+        for (var rest = line.WrittenMemory; !rest.IsEmpty; rest = rest[Math.Min(rest.Length, Pieces.Size)..])
+            await http.Response.Body.WriteAsync(rest[..Math.Min(rest.Length, Pieces.Size)], cancellation);
     }
 
     /// <summary>Sends an error as the response, or as the last line of a stream. It is a refusal if the caller

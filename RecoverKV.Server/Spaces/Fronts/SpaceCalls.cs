@@ -32,6 +32,9 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     private const long TargetAge = 500;
     private const long SearchTime = 5000;
 
+    // A forwarded call, with a buffer for each direction.
+    private const int ForwardedBytes = 48 * 1024;
+
     private readonly ConditionalWeakTable<NodeStore, Apis> _apis = [];
     private readonly ConcurrentDictionary<Guid, Route> _routes = [];
     private readonly Lazy<TunnelClient> _client = new(() => new TunnelClient(host));
@@ -110,7 +113,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     /// <summary>Counts a client's connection for a space; false if the space has used up its share.</summary>
     public bool TryClaim(string name, IFeatureCollection connection, bool isOwnPort = false) =>
         name == SpaceName.Default || connection.GetRequiredFeature<PortConnections.Place>().TryClaim(
-            name, host.Settings.Memory.ForQuota(host.Resolve(name)?.Quota ?? 0).Connections, isOwnPort);
+            name, host.Settings.Memory.ForQuota(host.Resolve(name)?.Quota ?? 0).MaxConnections, isOwnPort);
 
     /// <summary>Takes the connection of a node that forwards calls.</summary>
     public void Accept(PeerConnection connection)
@@ -233,10 +236,14 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     {
         var stop = IsStream(http.Request.Path.Value!) || WaitingCall.Is(http) ? _draining.Token : default;
         bool isFull;
-        lock (_gate) isFull = ++route.Calls > host.Settings.Memory.ForQuota(space.Quota).Calls;
+        lock (_gate) isFull = ++route.Calls > host.Settings.Memory.ForQuota(space.Quota).MaxCalls;
+        var memory = host.Default.Budget.Connections!;
+        memory.Add(ForwardedBytes);
         try
         {
             if (isFull) await RefuseAsync(http, $"the key space {space.Name} has too many calls for its quota");
+            else if (memory.Free < 0 && !RpcCall.IsUrgent(http))
+                await RefuseAsync(http, $"{host.Self} has no memory for another call");
             else await _client.Value.ForwardAsync(host.Catalogue.Find(target)!, space.Id, api, http, stop);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
@@ -251,6 +258,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         finally
         {
             lock (_gate) route.Calls--;
+            memory.Return(ForwardedBytes);
         }
 
         return true;

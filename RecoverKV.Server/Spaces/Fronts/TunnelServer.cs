@@ -27,7 +27,11 @@ internal sealed class TunnelServer : IAsyncDisposable
         var options = new KestrelServerOptions { AddServerHeader = false };
         EtcdApi.Configure(options, budget);
         options.RequestHeaderEncodingSelector = static _ => null;
-        options.Listen(_listener.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
+        options.Listen(_listener.EndPoint, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            listen.Use(next => peer => ConnectionBuffers.RunAsync(peer, next, budget.Connections, isOfNode: true));
+        });
         _kestrel = new KestrelServer(Options.Create(options), _listener, NullLoggerFactory.Instance);
         _started = _kestrel.StartAsync(new HttpApplication(ServeAsync, errors), CancellationToken.None);
 

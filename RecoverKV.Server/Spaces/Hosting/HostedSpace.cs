@@ -33,7 +33,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         (_host, _record, Store, _log, Stopping) = (host, record, store, log, _stopping.Token);
         (Id, Claim) = (Record.Id, claim);
         if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
-        _disk = host.Disk.Open(() => (Claim.Data, _hasServed));
+        _disk = host.Disk.Open(() => (Claim.Use.Data, _hasServed));
     }
 
     /// <summary>Its id in the catalogue; empty for the default space.</summary>

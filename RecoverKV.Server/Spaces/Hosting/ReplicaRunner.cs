@@ -86,7 +86,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     {
         if (_replica is { Claim: { IsStopped: true } stopped })
         {
-            _wait = new MemoryWait(stopped.Use.Stored, stopped.Bytes);
+            _wait = new MemoryWait(stopped.Use.Stored, stopped.Use.Stored);
             (Problem, HasFailed) = (MemoryAccount.Stopped, true);
             await StopAsync();
             // Data that only failed to open is tried again at the node's next start.
@@ -158,7 +158,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
                 space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
             replica = new HostedSpace(host, () => Record, new NodeStore(settings), claim, logger);
             var runtime = SpaceRuntime.OfAdditional(
-                message => Send(message, settings.Memory.PeerLink), new(host.Campaigns, host.CalledCampaigns));
+                message => Send(message, settings.Memory.Cap(Use.PeerLink)), new(host.Campaigns, host.CalledCampaigns));
             runtime = runtime with
             {
                 Liveness = host.Links.Liveness,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Accounting;
+using RecoverKV.Actors.Collection;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
@@ -42,7 +43,7 @@ internal sealed class SpaceHost : IPoolNode, IAsyncDisposable
         (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
         var stored = new Lazy<LocalCatalogue>(() => ReadStoredCatalogue(node.Settings));
         Kept = new KeptReplicas(() => Loaded.IsCompleted ? Catalogue : stored.Value, Runs, Time, log.For("spaces"));
-        Memory = node.Settings.NewAccount(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        Memory = node.Settings.NewAccount(GarbageCollector.HeapLimit);
         (Shares, _memoryWarning) = (new MemoryShares(node.Settings, Memory), new("memory", log.For("spaces")));
         Disk = new NodeDisk(node.Settings, Kept, log.For("spaces"));
         Recoveries = new RecoverySummary(node.Settings.Self.Node.Name, log.For("recovery"));

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
@@ -39,8 +40,8 @@ internal sealed class SpaceLinks : IDisposable
     public SpaceLinks(
         ListenerContext context, Action<Guid, PeerEnvelope> deliver, Func<ReadOnlyMemory<byte>, Task<byte[]>> serve)
     {
-        (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.PeerLink);
-        _meter = context.Settings.Memory.Total?.Peers;
+        (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.Cap(Use.PeerLink));
+        _meter = context.Settings.Memory.Pool?.Budget;
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
         (_delays, Arrivals) = (context.Delays, context.Arrivals);

@@ -12,29 +12,30 @@ public sealed partial class BoundariesSpec
         [
             ("Primitives", ""),
             ("Common", ""),
+            ("Collection", ""),
             ("Schema", ""),
             ("Output", ""),
             ("Logs", "Output"),
             ("Threading", ""),
             ("Monitoring", ""),
             ("Requests", ""),
-            ("State", "Primitives Schema Requests"),
+            ("State", "Primitives Collection Schema Requests"),
             ("Protocol", "Primitives Logs State"),
             ("Serialization", "Primitives Schema State Protocol"),
-            ("Accounting", "Common State Protocol"),
-            ("Configuration", "Common Logs State Protocol Serialization Accounting"),
+            ("Accounting", "Common Collection State Protocol"),
+            ("Configuration", "Common Collection Logs State Protocol Serialization Accounting"),
             ("Timers", "Logs Threading"),
             ("Storage", "Primitives Common Schema Logs Threading Monitoring State Protocol Serialization "
                 + "Configuration"),
             ("Network", "Common Schema Logs Threading Monitoring Protocol Configuration Storage"),
             ("Access", "Logs Monitoring Requests State Configuration Network"),
             ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Timers Storage Network "
-                + "Access Requests"),
-            ("Listener", "Logs Threading Monitoring Protocol Configuration Network Access Gateway"),
+                + "Access Requests Accounting"),
+            ("Listener", "Logs Threading Monitoring Protocol Configuration Network Access Gateway Accounting"),
             ("Sequencing", "Primitives Logs Monitoring Protocol Serialization Configuration Timers Access Gateway "
                 + "Requests"),
             ("Replica", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration "
-                + "Timers Storage Network Access Gateway Sequencing Requests"),
+                + "Timers Storage Network Access Gateway Sequencing Requests Collection"),
             ("Pool", "Logs Threading Protocol Configuration Network Gateway"),
             (".", "Common Output Logs Threading Monitoring State Protocol Serialization Configuration Storage "
                 + "Network Access Gateway Replica Pool"),

@@ -119,5 +119,24 @@ public sealed class ByteBudgetSpec
         Assert.Equal(0, _budget.Taken);
     }
 
+    [Fact]
+    public async Task While_memory_is_short_any_frame_above_the_smallest_buffer_is_reserved()
+    {
+        const int length = 20_000;
+        var bytes = new byte[Frame.Header + length];
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, length);
+        using var stream = new MemoryStream(bytes);
+        using var reader = new FrameReader(2 * MiB, _budget) { IsShort = true };
+        while (!reader.NeedsMemory) reader.Received(await stream.ReadAsync(reader.GetMemory()));
+        Assert.Equal(4096, stream.Position);
+
+        await reader.ReserveAsync(Long);
+        reader.Received(await stream.ReadAsync(reader.GetMemory()));
+
+        Assert.True(reader.TryRead(out var frame));
+        Assert.Equal((length, bytes.Length, 0), (frame.Length, _budget.Taken, reader.UnreservedBytes));
+        Assert.Equal((4096, 0), (reader.GetMemory().Length, _budget.Taken));
+    }
+
     private Task<bool> TakeAsync(long bytes) => _budget.TakeAsync(bytes, Long, default).AsTask();
 }

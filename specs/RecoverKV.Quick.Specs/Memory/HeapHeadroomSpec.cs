@@ -1,4 +1,4 @@
-using RecoverKV.Host;
+using RecoverKV.Actors.Collection;
 
 namespace RecoverKV.Specs.Memory;
 

@@ -25,16 +25,13 @@ public sealed class MemoryAccountSpec
 
     [Fact]
     public void Greedy_spaces_and_clients_stay_within_the_heap_in_any_order() =>
-        Gen.Select(Gen.Int[0, 3].Select(n => 256 << n), Gen.Int[0, 11].Array[200], Gen.Double[1.1, 1.6]).Sample(
+        Gen.Select(Gen.Int[0, 3].Select(n => 256 << n), Gen.Int[0, 12].Array[200], Gen.Double[1.1, 1.6]).Sample(
             (limit, steps, overhead) =>
             {
                 var (settings, account) = Node(limit);
-                var all = settings.Memory.Total!;
+                var all = settings.Memory.Pool!;
                 ByteBudget[] uses =
-                [
-                    all.NativeRequests, all.NativeResponses, all.Requests, all.Responses, all.Backlog, all.Watches,
-                    all.Events, all.Connections,
-                ];
+                    [.. Enum.GetValues<Use>().Where(use => use >= Use.Requests).Select(use => all[use])];
                 MemoryClaim[] spaces = [account.OpenDefault(), account.Open(), account.Open(), account.Open()];
                 foreach (var step in steps)
                 {
@@ -84,25 +81,25 @@ public sealed class MemoryAccountSpec
     public void Buffers_get_what_the_data_leaves_and_never_less_than_their_floors()
     {
         var (settings, account) = Node(512);
-        var (all, claim) = (settings.Memory.Total!, account.OpenDefault());
+        var (all, claim) = (settings.Memory.Pool!, account.OpenDefault());
         claim.Hold(new(0) { IsInSync = true }, 150 * MiB, hasServed: true);
-        Assert.Equal(48 * MiB, all.Responses.Free);
+        Assert.Equal(48 * MiB, all[Use.Responses].Free);
 
         claim.Hold(new(280 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
 
-        Assert.True(all.Responses.TryTake(4 * MiB));
-        Assert.False(all.Responses.TryTake(1));
-        Assert.True(all.Requests.TryTake(8 * MiB));
+        Assert.True(all[Use.Responses].TryTake(4 * MiB));
+        Assert.False(all[Use.Responses].TryTake(1));
+        Assert.True(all[Use.Requests].TryTake(8 * MiB));
     }
 
     [Fact]
     public async Task A_request_that_waits_for_the_pool_continues_when_data_is_freed()
     {
         var (settings, account) = Node(512);
-        var (all, claim) = (settings.Memory.Total!, account.OpenDefault());
-        var ofSpace = new ByteBudget(32 * MiB, all.Responses);
+        var (all, claim) = (settings.Memory.Pool!, account.OpenDefault());
+        var ofSpace = new ByteBudget(32 * MiB, all[Use.Responses]);
         claim.Hold(new(220 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
-        Assert.True(all.Requests.TryTake(16 * MiB) && ofSpace.TryTake(MiB));
+        Assert.True(all[Use.Requests].TryTake(16 * MiB) && ofSpace.TryTake(MiB));
         var waiting = ofSpace.TakeAsync(20 * MiB, TimeSpan.FromMinutes(1), default).AsTask();
         Assert.False(waiting.IsCompleted);
 
@@ -118,11 +115,12 @@ public sealed class MemoryAccountSpec
     public async Task With_an_empty_pool_large_requests_are_served_one_at_a_time()
     {
         var (settings, account) = Node(512);
-        var requests = settings.Memory.Total!.Requests;
+        var requests = settings.Memory.Pool![Use.Requests];
         account.OpenDefault().Hold(new(280 * MiB) { IsInSync = true }, 150 * MiB, hasServed: true);
         Assert.True(await requests.TakeAsync(10 * MiB, TimeSpan.Zero, default));
         var second = requests.TakeAsync(10 * MiB, TimeSpan.FromMinutes(1), default).AsTask();
-        Assert.Equal((false, 1, 0), (second.IsCompleted, requests.Waiting, settings.Memory.Total.Responses.Waiting));
+        Assert.Equal(
+            (false, 1, 0), (second.IsCompleted, requests.Waiting, settings.Memory.Pool[Use.Responses].Waiting));
 
         requests.Return(10 * MiB);
 
@@ -135,7 +133,7 @@ public sealed class MemoryAccountSpec
     {
         var (settings, account) = Node(256);
         var claim = account.OpenDefault();
-        settings.Memory.Total!.Connections.Add(60 * MiB);
+        settings.Memory.Pool![Use.Connections].Add(60 * MiB);
 
         Grow(claim, overhead: 1.25, step: MiB);
 
@@ -170,7 +168,7 @@ public sealed class MemoryAccountSpec
         var use = new MemoryUse(150 * MiB, 20 * MiB) { Compactable = 20 * MiB, IsInSync = true };
         Assert.True(claim.Hold(use, 150 * MiB, hasServed: true) is { IsShort: false, HasExcessHistory: false });
 
-        settings.Memory.Total!.Pool.Budget.Add(150 * MiB);
+        settings.Memory.Pool!.Budget.Add(150 * MiB);
 
         Assert.True(claim.Hold(use, 150 * MiB, hasServed: true) is { IsShort: true, HasExcessHistory: true });
     }

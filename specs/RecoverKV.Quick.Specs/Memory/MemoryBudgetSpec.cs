@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Accounting;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
@@ -102,9 +103,11 @@ public sealed class MemoryBudgetSpec
         var memory = With("memory-limit = 256MiB\nframe-size = 64MiB").Memory;
 
         Assert.All(
-            [memory.NativeRequests, memory.NativeResponses, memory.Requests, memory.Responses, memory.PeerLink],
-            bytes => Assert.True(bytes >= 2 * 64 * MiB));
-        Assert.Equal((8 * MiB, 64 * MiB, 128 * MiB), (memory.WaitingWrites, memory.CatchUp, memory.Requests));
+            [Use.NativeRequests, Use.NativeResponses, Use.Requests, Use.Responses, Use.PeerLink],
+            use => Assert.True(memory.Cap(use) >= 2 * 64 * MiB));
+        Assert.Equal(
+            (8 * MiB, 64 * MiB, 128 * MiB),
+            (memory.Cap(Use.WaitingWrites), memory.Cap(Use.CatchUp), memory.Cap(Use.Requests)));
     }
 
     [Fact]

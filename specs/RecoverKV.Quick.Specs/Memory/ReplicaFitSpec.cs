@@ -31,8 +31,8 @@ public sealed class ReplicaFitSpec
     {
         var (steady, late) = (_account.Open(), _account.Open());
         Hold(steady, InSync(150));
-        Hold(late, new(0) { Incoming = 100 * MiB });
-        Assert.Throws<MemoryShortageException>(() => Hold(late, new(0) { Incoming = 102 * MiB }));
+        Hold(late, new MemoryUse(0).Receiving(100 * MiB));
+        Assert.Throws<MemoryShortageException>(() => Hold(late, new MemoryUse(0).Receiving(102 * MiB)));
         late.Dispose();
         Assert.Null(_account.TryResume(120 * MiB));
         steady.Dispose();

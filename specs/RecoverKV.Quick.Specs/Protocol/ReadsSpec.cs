@@ -220,6 +220,23 @@ public sealed class ReadsSpec
     }
 
     [Fact]
+    public void R5_scans_that_one_commit_releases_build_pages_only_as_far_as_there_is_memory()
+    {
+        var kit = Alive(2, log: 200, committed: 199);
+        kit.Core.Grant(new MemoryGrant(long.MaxValue / 4, null) { FreeBuffers = 0 });
+        var scan = new ScanRequest(1, ReadConsistency.Linearizable, default, 4096);
+        for (var i = 0; i < 300; i++) kit.Scan(Ann, scan).Nothing();
+        kit.Scan(Bob, scan with { MaxItems = 10 }).Nothing();
+
+        var pages = kit.Receive(1, new Commit(E(1), U(200))).OfType<Effect.AnswerScan>().ToList();
+
+        Assert.InRange(pages.Sum(page => page.Reply.Items.Count), 32 * 1024, 33 * 1024);
+        Assert.All(pages, page => Assert.Equal(page.Reply.Items.Count == 0, page.Reply.Status == ReadStatus.Busy));
+        Assert.Equal((301, 10), (pages.Count, pages.Single(page => page.Caller.Equals(Bob)).Reply.Items.Count));
+        Assert.Equal(ReadStatus.Done, Assert.IsType<Effect.AnswerScan>(kit.Scan(Ann, scan).Single()).Reply.Status);
+    }
+
+    [Fact]
     public void R5_one_client_has_three_quarters_of_the_room_for_reads_and_gets_it_back()
     {
         var greedy = new Caller("greedy");

@@ -314,6 +314,39 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task Keep_alives_are_answered_in_order_while_no_memory_is_free()
+    {
+        long[] leases = [await _etcd.GrantAsync(600), await _etcd.GrantAsync(700), await _etcd.GrantAsync(800)];
+        var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
+        await Poll.UntilAsync(() => requests.Taken + responses.Taken == 0, Limit);
+        Assert.True(requests.TryTake(requests.MaxBytes) && responses.TryTake(responses.MaxBytes));
+        using var stream = _etcd.Stream<LeaseKeepAliveResponse>(KeepAlive);
+        var sent = Enumerable.Range(0, 600).Select(i => leases[i % 3]).ToList();
+
+        foreach (var id in sent) await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
+        await stream.RequestStream.CompleteAsync();
+        var answered = await stream.ResponseStream.ReadAllAsync().Select(response => response.ID).ToListAsync();
+        requests.Return(requests.MaxBytes);
+        responses.Return(responses.MaxBytes);
+
+        Assert.Equal(sent, answered);
+    }
+
+    [Fact]
+    public async Task A_list_of_leases_waits_for_its_memory()
+    {
+        var (lease, responses) = (await _etcd.GrantAsync(600), _node.Budget.Responses);
+        await Poll.UntilAsync(() => responses.Taken == 0, Limit);
+        Assert.True(responses.TryTake(responses.MaxLarge));
+
+        var list = _etcd.CallAsync<LeaseLeasesResponse>("etcdserverpb.Lease/LeaseLeases", new LeaseLeasesRequest());
+        await Poll.UntilAsync(() => responses.Waiting == 1, Limit);
+        responses.Return(responses.MaxLarge);
+
+        Assert.Contains(lease, (await list).Leases.Select(status => status.ID));
+    }
+
+    [Fact]
     public async Task A_lease_lists_more_keys_than_fit_into_a_native_message()
     {
         var (lease, padding) = (await _etcd.GrantAsync(600), new string('k', 60_000));

@@ -1,4 +1,4 @@
-namespace RecoverKV.Host;
+namespace RecoverKV.Actors.Collection;
 
 /// <summary>
 /// Collects garbage before it fills a limited heap. .NET would collect at the limit, but that collection keeps the

@@ -1,0 +1,49 @@
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Specs.Memory;
+
+public sealed class UnhandledRequestsSpec
+{
+    private const int MiB = 1024 * 1024;
+
+    private readonly List<TaskCompletionSource> _markers = [];
+    private readonly ByteBudget _budget = new(16 * MiB);
+
+    [Theory]
+    [InlineData(0, 4 * MiB)]
+    [InlineData(15 * MiB, MiB)]
+    [InlineData(16 * MiB, MiB / 2)]
+    public async Task Reading_pauses_until_the_mailboxes_have_taken_the_requests(int taken, int expected)
+    {
+        var requests = new UnhandledRequests(_budget, Mark);
+        _budget.Add(taken);
+
+        while (requests.Pause is null) requests.Add(100);
+
+        Assert.InRange(_budget.Taken - taken, expected, expected + MiB / 8);
+        var pause = requests.Pause!;
+        _markers.ForEach(marker => marker.SetResult());
+        await pause;
+        Assert.Equal((taken, null), (_budget.Taken, requests.Pause));
+    }
+
+    [Fact]
+    public async Task A_marker_that_fails_returns_the_memory_too()
+    {
+        var requests = new UnhandledRequests(_budget, Mark);
+        requests.Add(2 * MiB);
+        var pause = requests.Pause!;
+
+        _markers.Single().SetException(new TimeoutException());
+
+        await pause;
+        Assert.Equal(0, _budget.Taken);
+    }
+
+    private Task Mark()
+    {
+        _markers.Add(new TaskCompletionSource());
+        return _markers[^1].Task;
+    }
+}
