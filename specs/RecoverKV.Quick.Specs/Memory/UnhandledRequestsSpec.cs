@@ -23,7 +23,8 @@ public sealed class UnhandledRequestsSpec
 
         Assert.InRange(_budget.Taken - taken, expected, expected + MiB / 8);
         var pause = requests.Pause!;
-        _markers.ForEach(marker => marker.SetResult());
+        // Outside xUnit's synchronization context, each marker's continuation runs before the next is completed.
+        await Task.Run(() => _markers.ForEach(marker => marker.SetResult()));
         await pause;
         Assert.Equal((taken, null), (_budget.Taken, requests.Pause));
     }
