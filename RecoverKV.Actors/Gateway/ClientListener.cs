@@ -144,8 +144,12 @@ internal sealed class ClientListener
     }
 
     // A gateway that has stopped does not respond.
-    private async Task MarkAsync() => await (await _context.Gateway.ConfigureAwait(false))
-        .Ask(new GatewayActor.Marker(), TimeSpan.FromMilliseconds(ClientConnection.Timeout)).ConfigureAwait(false);
+    private async Task MarkAsync()
+    {
+        var marker = new MailboxMarker(_system.Provider);
+        (await _context.Gateway.ConfigureAwait(false)).Tell(marker, ActorRefs.NoSender);
+        await marker.Passed.WaitAsync(TimeSpan.FromMilliseconds(ClientConnection.Timeout)).ConfigureAwait(false);
+    }
 
     private void Announce(ClusterView view)
     {

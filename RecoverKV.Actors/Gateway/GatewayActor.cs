@@ -19,9 +19,6 @@ internal sealed class GatewayActor(RequestRouter router) : UntypedActor
     /// <summary>From the sequencer: whether a full batch of writes is waiting.</summary>
     public sealed record Backlog(bool IsPresent);
 
-    /// <summary>Is sent back once the sequencer and the replica have taken all earlier requests.</summary>
-    public sealed record Marker;
-
     private sealed record StartReplica(IActorRef Supervisor);
 
     protected override void OnReceive(object message)
@@ -32,12 +29,7 @@ internal sealed class GatewayActor(RequestRouter router) : UntypedActor
             case SpaceAdmission.Turn turn: router.Admission.Release(turn); break;
             case PoolGate.Checked write: router.Resume(write, Sender); break;
             case PeerDisconnected or ClientConnection.Gone: router.Replica?.Forward(message); break;
-            case Marker:
-                // Akka responds to these in the order of the mailbox, and also for an actor that has stopped.
-                var probes = new[] { router.Sequencer, router.Replica }.OfType<IActorRef>()
-                    .Select(actor => actor.Ask(new Identify(null)));
-                _ = Task.WhenAll(probes).PipeTo(Sender, success: _ => message, failure: _ => message);
-                break;
+            case MailboxMarker marker: marker.Follow(router.Sequencer, router.Replica); break;
             case Backlog backlog:
                 if (Sender.Equals(router.Sequencer)) router.Admission.SetBacklog(backlog.IsPresent);
                 break;

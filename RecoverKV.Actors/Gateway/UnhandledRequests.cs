@@ -21,8 +21,11 @@ internal sealed class UnhandledRequests(ByteBudget budget, Func<Task> markAsync)
     private long _marked;
 
     /// <summary>What a connection must wait for before its next request; null if it need not wait.</summary>
+    /// <remarks>Each gets a task of its own, because a task resumes only its first awaiter without the thread
+    /// pool.</remarks>
     public Task? Pause => !_handled.IsCompleted && (Volatile.Read(ref _marked) > MaxBytes || budget.Free <= 0)
-        ? _handled
+        ? _handled.ContinueWith(
+            static _ => { }, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
         : null;
 
     /// <summary>Counts a request that has been passed on.</summary>

@@ -373,7 +373,7 @@ public sealed class ReleaseCheckSpec : IDisposable
         Assert.Contains("gate", checks);
         var script = File.ReadAllText(full);
         Assert.All(checks, check => Assert.Contains($"\n{check}() {{", script, StringComparison.Ordinal));
-        Assert.Equal("flood-plain\nflood-tls\n", await Commands.RunAsync(full, "--list", "flood"));
+        Assert.Equal("flood-plain\nflood-tls\nflood-requests\n", await Commands.RunAsync(full, "--list", "flood"));
         Assert.Equal(2, (await Commands.TryAsync(full, "flo")).Code);
     }
 
