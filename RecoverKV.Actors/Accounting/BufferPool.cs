@@ -13,13 +13,13 @@ internal sealed class BufferPool(long bytes)
     public ByteBudget Budget { get; } = new(bytes);
 
     /// <summary>What is taken, and what the floors may still take.</summary>
-    public long Committed
+    public long Reserved
     {
         get
         {
-            var committed = Budget.Taken;
-            foreach (var use in _uses.Values) committed += Math.Max(0, use.Floor!.Value - use.Taken);
-            return committed;
+            var reserved = Budget.Taken;
+            foreach (var use in _uses.Values) reserved += Math.Max(0, use.Floor!.Value - use.Taken);
+            return reserved;
         }
     }
 

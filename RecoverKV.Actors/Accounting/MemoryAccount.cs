@@ -11,6 +11,17 @@ namespace RecoverKV.Actors.Accounting;
 /// buffers of clients draw on one pool. The account has no clock and does no I/O. Thread-safe.
 /// </summary>
 /// <remarks>
+/// It has these terms:
+/// <list type="table">
+/// <item><term>use</term><description>What memory is for: see <see cref="Use"/>.</description></item>
+/// <item><term>floor</term><description>What a use always gets.</description></item>
+/// <item><term>cap</term><description>The most that it gets, if the others leave that much.</description></item>
+/// <item><term>quota</term><description>The limit of data, in the bytes that users count.</description></item>
+/// <item><term>held</term><description>What is in the heap now, with its garbage.</description></item>
+/// <item><term>needed</term><description>What data takes while it is overwritten or deleted.</description></item>
+/// <item><term>stored</term><description>What a restart loads again.</description></item>
+/// <item><term>reserved</term><description>What is kept for a use, whether it is held yet or not.</description></item>
+/// </list>
 /// Its sum stays below <see cref="MemoryLimits.Total"/>, because the uses give way in this order:
 /// <list type="number">
 /// <item>The buffers of clients get what the replicas leave, above their floors.</item>
@@ -88,16 +99,16 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
 
     // Connections and watches do not give way, so data cannot grow into their memory.
     private long DataFree => MemoryLimits.DataIn(
-        limits.DataRoom - _sums.NeededData - _replicas * limits.BusyReplica - _sums.Watches
+        limits.DataCap - _sums.NeededData - _replicas * limits.BusyReplica - _sums.Watches
         - buffers.Lasting);
 
     // What the replicas hold apart from their key histories and queues, if their data grows to what it needs.
-    private long Committed =>
+    private long Reserved =>
         _sums.NeededData + _garbage + _sums.Results + _sums.Watches + _replicas * limits.Replica;
 
     // What is left of the total for the key histories.
-    private long HistoryRoom =>
-        limits.Total - limits.Process - Committed - _sums.Log - _sums.Queues - buffers.Committed;
+    private long HistoryCap =>
+        limits.Total - limits.Process - Reserved - _sums.Log - _sums.Queues - buffers.Reserved;
 
     private long Stored => _stored + _claims.Count * limits.Replica;
 
@@ -114,7 +125,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     {
         lock (_gate)
         {
-            var left = limits.Ceiling - Stored - limits.Replica - WithMargin(needed);
+            var left = limits.ReplicasCap - Stored - limits.Replica - WithMargin(needed);
             if (left >= 0)
                 return Add(new MemoryClaim(this) { Evicted = evicted, IsOpened = true, Reserved = WithMargin(needed) });
             left += _sums.Compactable;
@@ -129,7 +140,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         lock (_gate)
         {
             return $"{Stopped}: it needs at least {ByteSize.Up(WithMargin(needed))}, and {node} has "
-                + $"{ByteSize.Down(limits.Ceiling - Stored - limits.Replica)} left. Raise "
+                + $"{ByteSize.Down(limits.ReplicasCap - Stored - limits.Replica)} left. Raise "
                 + "recoverkv.memory-limit, or move or delete a space";
         }
     }
@@ -147,10 +158,10 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         lock (_gate)
         {
             Report(claim, use, isRunning: true, hasServed);
-            var excess = _sums.History - HistoryRoom;
+            var excess = _sums.History - HistoryCap;
             // Sessions are never refused. The last of the histories makes room for as many as all spaces can have.
             var drains = use.Compactable > MinHistory / 8 || use.Queues > limits.Unit / 4
-                || buffers.Committed - limits.Floors - buffers.Lasting - buffers.Snapshots >= excess;
+                || buffers.Reserved - limits.BuffersFloor - buffers.Lasting - buffers.Snapshots >= excess;
             var (granted, allowed) = Allow(claim, quota, hasServed);
             return new MemoryGrant(granted, allowed)
             {
@@ -191,8 +202,8 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         if (sign < 0 && _claims.Contains(claim)) return;
         buffers.Budget.Resize(Math.Max(
             0,
-            limits.Ceiling - Committed - Math.Max(_sums.History, limits.History)
-                - Math.Max(_sums.Log + _sums.Queues, limits.Replication)));
+            limits.ReplicasCap - Reserved - Math.Max(_sums.History, limits.HistoryFloor)
+                - Math.Max(_sums.Log + _sums.Queues, limits.ReplicationFloor)));
     }
 
     private void Report(MemoryClaim claim, MemoryUse use, bool isRunning = false, bool hasServed = false)
@@ -200,7 +211,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
         if (claim.IsStopped || !_claims.Contains(claim)) throw Shortage(claim);
         Count(claim, -1);
         claim.Use = use;
-        if (use.IsInSync || !claim.IsOpened) claim.StoredBefore = use.Stored - use.Incoming;
+        if (use.IsInSync || !claim.IsOpened) claim.StoredInSync = use.Stored - use.Incoming;
         claim.IsOpened |= isRunning;
         claim.IsRunning |= isRunning;
         if (hasServed) claim.Reserved = 0;
@@ -230,7 +241,7 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     private bool HasExcessHistory(long bytes)
     {
         var limit = Math.Min(
-            limits.MaxHistory + Math.Max(0, limits.MaxQuota - _sums.Data), limits.Ceiling - _sums.Data);
+            limits.HistoryCap + Math.Max(0, limits.QuotaCap - _sums.Data), limits.ReplicasCap - _sums.Data);
         if (_sums.Compactable <= _historyToResume) _historyToResume = null;
         limit = Math.Min(limit, _historyToResume ?? limit);
         return _sums.Compactable > limit && bytes > Math.Max(MinHistory, limit / _claims.Count);
@@ -251,14 +262,14 @@ internal sealed class MemoryAccount(string node, MemoryLimits limits, BufferPool
     }
 
     // What a replica has stored opens as far as the process's heap goes. It may grow beyond that size only up to the
-    // ceiling. The default space may go closer to the limit.
+    // cap. The default space may go closer to the limit.
     private bool Exceeds(MemoryClaim claim, long total)
     {
         var heap = ProcessHeap - Math.Max(24 * limits.Unit, ProcessHeap / 32);
-        var (ceiling, before) = claim.IsDefault
-            ? (Math.Max(limits.Ceiling, heap / 8 * 7), Math.Max(claim.StoredBefore, 16 * limits.Unit))
-            : (limits.Ceiling, claim.StoredBefore);
-        return total > heap || total > ceiling && claim.Use.Stored > WithMargin(before);
+        var (cap, before) = claim.IsDefault
+            ? (Math.Max(limits.ReplicasCap, heap / 8 * 7), Math.Max(claim.StoredInSync, 16 * limits.Unit))
+            : (limits.ReplicasCap, claim.StoredInSync);
+        return total > heap || total > cap && claim.Use.Stored > WithMargin(before);
     }
 
     // The margin keeps a replica that resumes from stopping again at once.

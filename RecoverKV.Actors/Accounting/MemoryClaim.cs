@@ -22,7 +22,7 @@ internal sealed class MemoryClaim(MemoryAccount account) : IDisposable
     public long Reserved { get; set; }
 
     /// <summary>What it had stored when it was opened, or last in-sync.</summary>
-    public long StoredBefore { get; set; }
+    public long StoredInSync { get; set; }
 
     /// <summary>Whether what it loads from now on counts as growth.</summary>
     public bool IsOpened { get; set; }

@@ -1,17 +1,18 @@
 namespace RecoverKV.Actors.Accounting;
 
-/// <summary>The bounds of a <see cref="MemoryAccount"/>, in bytes. Each is a part of the one above it:
-/// <see cref="Heap"/>, <see cref="Total"/>, <see cref="Ceiling"/>, <see cref="DataRoom"/>.</summary>
+/// <summary>The floors and caps of a <see cref="MemoryAccount"/>, in bytes. Each of these is a part of the one before
+/// it: <see cref="Heap"/>, <see cref="Total"/>, <see cref="ReplicasCap"/>, <see cref="DataCap"/>.</summary>
 /// <param name="Heap">The heap that the node may use.</param>
-/// <param name="Quota">The keys and values of all key spaces, as their quotas count them.</param>
-/// <param name="History">What the key histories always get.</param>
-/// <param name="Results">What the results for retries always get.</param>
-/// <param name="Replication">What the log and the queues of the replicas always get.</param>
-/// <param name="Floors">What the buffers of clients always get.</param>
-internal sealed record MemoryLimits(long Heap, long Quota, long History, long Results, long Replication, long Floors)
+/// <param name="Quota">That of all key spaces together.</param>
+/// <param name="HistoryFloor">That of the key histories.</param>
+/// <param name="ResultsFloor">That of the results for retries.</param>
+/// <param name="ReplicationFloor">That of the log and the queues of the replicas.</param>
+/// <param name="BuffersFloor">That of all buffers of clients.</param>
+internal sealed record MemoryLimits(
+    long Heap, long Quota, long HistoryFloor, long ResultsFloor, long ReplicationFloor, long BuffersFloor)
 {
-    /// <summary>What the key histories get beside a full <see cref="Quota"/>, unless the node is short.</summary>
-    public long MaxHistory { get; init; } = History;
+    /// <summary>That of the key histories beside a full <see cref="Quota"/>.</summary>
+    public long HistoryCap { get; init; } = HistoryFloor;
 
     /// <summary>The scale of all fixed sizes. Only the simulator makes it smaller.</summary>
     public long Unit { get; init; } = 1024 * 1024;
@@ -25,22 +26,23 @@ internal sealed record MemoryLimits(long Heap, long Quota, long History, long Re
     /// <summary>The same with a full key history, log and queue at their minimums.</summary>
     public long BusyReplica => 4 * Unit;
 
-    /// <summary>The bound of the account's sum. The rest of the heap is for garbage, and for what grows between two
-    /// reports. Nodes that share a very small machine have less than their minimums, and keep their quota.</summary>
+    /// <summary>The cap of the whole account. The rest of the heap is for garbage, and for what grows between two
+    /// reports. Nodes that share a very small machine have less than their floors, and keep their quota.</summary>
     public long Total => Math.Max(
-        Heap - Math.Max(24 * Unit, Heap / 16),
-        Process + Floors + History + Results + Replication + Math.Min(Quota, 64 * Unit) / 4 * 5);
+        Heap - Math.Max(24 * Unit, Heap / 16), Process + BuffersFloor + Floors + Math.Min(Quota, 64 * Unit) / 4 * 5);
 
-    /// <summary>What the replicas may hold.</summary>
-    public long Ceiling => Total - Process - Floors;
+    public long ReplicasCap => Total - Process - BuffersFloor;
 
-    /// <summary>What their keys and values may need.</summary>
-    public long DataRoom => Ceiling - History - Results - Replication;
+    /// <summary>The cap of what their data needs.</summary>
+    public long DataCap => ReplicasCap - Floors;
 
     /// <summary>The largest quota whose data fits.</summary>
-    public long MaxQuota => Math.Max(Quota, DataIn(DataRoom));
+    public long QuotaCap => Math.Max(Quota, DataIn(DataCap));
 
-    /// <summary>How much data, as a quota counts it, can be overwritten and deleted in this much memory. Very small
-    /// keys and leases need more, which their replica's next report shows.</summary>
+    // Those of the replicas, apart from their data.
+    private long Floors => HistoryFloor + ResultsFloor + ReplicationFloor;
+
+    /// <summary>How much data, as a quota counts it, needs this much memory. Very small keys and leases need more,
+    /// which their replica's next report shows.</summary>
     public static long DataIn(long memory) => memory / 5 * 4;
 }

@@ -44,9 +44,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The bounds of the node's account.</summary>
     public MemoryLimits Limits => new(
         Heap, Quota, Floor(Use.History), Floor(Use.Results),
-        Replication: Floor(Use.Log) + Floor(Use.WaitingWrites) + Floor(Use.CatchUp), Floors: Buffers.Sum(Floor))
+        Floor(Use.Log) + Floor(Use.WaitingWrites) + Floor(Use.CatchUp), Buffers.Sum(Floor))
     {
-        MaxHistory = Cap(Use.History),
+        HistoryCap = Cap(Use.History),
     };
 
     /// <summary>The most that a setting can give to one buffer.</summary>
@@ -154,7 +154,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
                 $"many messages of this size at once need {ByteSize.Down(FramesInLimit * frameSize)} of memory, "
                 + $"but this node has {ByteSize.Down(limit)} (recoverkv.{Path}); as the sequencer, it refuses "
                 + $"writes above {ByteSize.Down(budget.MaxWrite)}");
-        var pool = new BufferPool(Math.Max(0, budget.Limits.DataRoom));
+        var pool = new BufferPool(Math.Max(0, budget.Limits.DataCap));
         foreach (var use in Buffers) pool.Add(use, budget.Floor(use), budget.Cap(use));
         return budget with { Pool = pool };
     }

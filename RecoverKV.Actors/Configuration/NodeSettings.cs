@@ -271,7 +271,7 @@ public sealed partial record NodeSettings
                 Addresses = members.ToDictionary(m => m.Node, m => m.Endpoint),
                 IsJoining = pool.IsJoining,
                 MemoryQuota = quota.Memory,
-                Remedies = quota.Memory == memory.Quota || quota.Memory == memory.Limits.MaxQuota
+                Remedies = quota.Memory == memory.Quota || quota.Memory == memory.Limits.QuotaCap
                     ? Remedies.AtMemoryLimit
                     : Remedies.OfCluster,
                 HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),

@@ -15,6 +15,6 @@ public sealed record QuotaSettings(long Memory, long? Disk, int Sharers)
     /// <param name="sharers">So many nodes share the machine.</param>
     /// <param name="memory">Gives the default and the maximum for memory.</param>
     internal static QuotaSettings Read(SettingsReader read, int sharers, MemoryBudget memory) => new(
-        memory.FitSize(read, "quota.memory", MinMemory, MaxBytes, memory.Limits.MaxQuota) ?? memory.Quota,
+        memory.FitSize(read, "quota.memory", MinMemory, MaxBytes, memory.Limits.QuotaCap) ?? memory.Quota,
         read.SizeOrAuto("quota.disk", MinDisk, MaxBytes), sharers);
 }

@@ -26,7 +26,10 @@ internal sealed record NodeWriter(
     /// their order.</summary>
     public bool IsReady => Node() is { View.Epoch: > 0, Progress.Inbox.IsClosed: false };
 
-    public static void Complete(Effect.CallEnded ended) => ((Call)ended.Call).TrySetResult(ended);
+    public static void Complete(Effect.CallEnded ended) => ((Call)ended.Call).TrySetResult(
+        ended is { Call: WriteCall { Result: { } memory }, Answer: { } answer }
+            ? ended with { Answer = memory.Fit(answer) }
+            : ended);
 
     public async Task<WriteResult> WriteAsync(Write write, CancellationToken cancellation)
     {
@@ -127,6 +130,7 @@ internal sealed record NodeWriter(
         public int Bytes => bytes;
         public WritePromise Promise => promise;
         public CallerNumber? Number { get; } = write.Number;
+        public ResultMemory? Result { get; } = write.Result;
 
         public WriteRequest Encode(long session, long number, long lowWater) =>
             WriteRequestCodec.Create(session, number, lowWater, _operations, _returnsPrevious);

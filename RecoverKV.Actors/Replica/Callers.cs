@@ -258,12 +258,10 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
 
     // An applied write must be answered, so its previous values are omitted. A transaction has already limited what it
     // read to the size of a message, and a frame has space for the overhead.
-    private WriteAnswer Fit(WriteAnswer answer) => answer.Transaction switch
-    {
-        null => answer with { Previous = [], PreviousOmitted = true },
-        _ when SizeOf(answer) <= maxMessageBytes + maxMessageBytes / 2 => answer,
-        var transaction => answer with { Transaction = transaction with { Outcomes = [], IsOmitted = true } },
-    };
+    private WriteAnswer Fit(WriteAnswer answer) =>
+        answer.Transaction is not null && SizeOf(answer) <= maxMessageBytes + maxMessageBytes / 2
+            ? answer
+            : answer.WithoutResults();
 
     private static ReadAnswer Fit(ReadAnswer answer) => answer with
     {

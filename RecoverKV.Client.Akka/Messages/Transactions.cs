@@ -63,7 +63,8 @@ public sealed record Transacted(long Uid, long Revision, bool Succeeded, IReadOn
 {
     /// <summary>
     /// True if the transaction was committed but <see cref="Outcomes"/> is empty: the outcomes do not fit into one
-    /// message, or the transaction was retried after the key history had been compacted past it.
+    /// message or into the node's free memory, or the transaction was retried after the key history had been compacted
+    /// past it.
     /// </summary>
     public bool OutcomesOmitted { get; init; }
 }

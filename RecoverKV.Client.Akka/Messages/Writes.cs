@@ -106,8 +106,8 @@ public sealed record Written(long Uid, long Revision) : WriteReply(Uid, Revision
     public StoredValue? Previous { get; init; }
 
     /// <summary>
-    /// True if the previous value was requested but is no longer known. This can happen when a write is retried and
-    /// the value exceeds 4 KiB.
+    /// True if the previous value was requested but is no longer known. This can happen to a value above 4 KiB when a
+    /// write is retried, or the node has no memory for responses.
     /// </summary>
     public bool PreviousOmitted { get; init; }
 }
@@ -121,8 +121,8 @@ public sealed record ConditionFailed(long Uid, long Revision) : WriteReply(Uid, 
     public StoredValue? Current { get; init; }
 
     /// <summary>
-    /// True if the key exists but its value is not in the reply. This can happen when a write is retried and the value
-    /// exceeds 4 KiB.
+    /// True if the key exists but its value is not in the reply. This can happen to a value above 4 KiB when a write
+    /// is retried, or the node has no memory for responses.
     /// </summary>
     public bool CurrentOmitted { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -9,6 +10,9 @@ namespace RecoverKV.Client.Akka.Store;
 /// <param name="reply">Its reply; null for a watch that has begun.</param>
 /// <param name="arrived">The <see cref="Stopwatch"/> timestamp of its arrival.</param>
 internal delegate void RequestObserver(StoreRequest request, StoreReply? reply, long arrived);
+
+/// <summary>The budgets of a node on which its store actors draw.</summary>
+internal sealed record StoreMemory(ByteBudget Requests, ByteBudget Results, ByteBudget SlowWatches);
 
 /// <summary>Keeps the requests and watches of a store actor within their limits, in total and for each actor system.
 /// Not thread-safe: a node's store actors, one for each user, share one because they run on one strand.</summary>
@@ -27,8 +31,8 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
     private readonly Dictionary<IActorRef, (Usage Own, bool IsOpen)> _watches = [];
     private int _forgetAt = MinKnownSystems;
 
-    /// <summary>The node's memory for requests; null in an application.</summary>
-    internal ByteBudget? Memory { get; init; }
+    /// <summary>Null in an application.</summary>
+    internal StoreMemory? Memory { get; init; }
 
     /// <summary>Bounds the ranges that are read at the same time.</summary>
     internal StoreReads Reads { get; } = new();
@@ -105,7 +109,8 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
     {
         if (pending.Usage is not { } own) return;
         Count(own, -1, -pending.Bytes);
-        Memory?.Return(MemoryOf(pending));
+        Memory?.Requests.Return(MemoryOf(pending));
+        pending.Result?.Dispose();
         pending.Usage = null;
     }
 
@@ -115,8 +120,8 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
     private bool TryReserve(Pending pending, Usage own)
     {
         if (pending.Request is not LeaseKeepAlive && (own.Requests >= 4 || pending.Bytes > RequestBytes))
-            return Memory?.TryTake(MemoryOf(pending)) != false;
-        Memory?.Add(MemoryOf(pending));
+            return Memory?.Requests.TryTake(MemoryOf(pending)) != false;
+        Memory?.Requests.Add(MemoryOf(pending));
         return true;
     }
 
@@ -172,6 +177,9 @@ internal sealed class Pending(StoreRequest request, IActorRef replyTo, RequestOb
 
     /// <summary>Where it is counted; null if it is not.</summary>
     internal Admission.Usage? Usage { get; set; }
+
+    /// <summary>Counts the result of a write on a node.</summary>
+    internal ResultMemory? Result { get; set; }
 
     internal bool NeedsWriter => request is StoreWrite or OpenSession or LeaseKeepAlive;
 

@@ -158,7 +158,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                 return true;
             }
 
-            var props = WatchActor.PropsFor(watch, pending.ReplyTo, client, _local?.Invoke()?.CutOff ?? default);
+            var props = WatchActor.PropsFor(
+                watch, pending.ReplyTo, client, _admission.Memory?.SlowWatches, _local?.Invoke()?.CutOff ?? default);
             _admission.StartWatch(pending, props, Context);
             return true;
         }
@@ -170,7 +171,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
             return true;
         }
 
-        _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer)));
+        pending.Result = _admission.Memory is { } memory ? new ResultMemory(memory.Results) : null;
+        _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer, pending.Result)));
         if (_writes.Count == 1) AnswerWrites();
         return true;
     }

@@ -7,7 +7,7 @@ namespace RecoverKV.Client.Akka.Store;
 internal static class StoreWrites
 {
     /// <summary>Queues a <see cref="StoreWrite"/> or an <see cref="OpenSession"/>.</summary>
-    internal static Task<WriteResult> Start(StoreRequest request, IWriter writer)
+    internal static Task<WriteResult> Start(StoreRequest request, IWriter writer, ResultMemory? result)
     {
         CallerNumber? number = request is StoreWrite { Session: { } session } write
             ? new CallerNumber(session.Cluster, session.Id, write.Number)
@@ -15,7 +15,10 @@ internal static class StoreWrites
         try
         {
             return writer.WriteAsync(
-                request is OpenSession ? Write.OpenSession() : WriteOf(request) with { Number = number }, default);
+                request is OpenSession
+                    ? Write.OpenSession()
+                    : WriteOf(request) with { Number = number, Result = result },
+                default);
         }
         catch (ObjectDisposedException e)
         {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -12,11 +13,15 @@ namespace RecoverKV.Client.Akka.Store;
 /// asking, so the backlog of a slow subscriber stays in the nodes' key history.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Closing the watch disposes the token source.")]
-internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvClient client, CancellationToken cutOff)
+internal sealed class WatchActor(
+    Watch request, IActorRef subscriber, RecoverKvClient client, ByteBudget? memory, CancellationToken cutOff)
     : UntypedActor, IWithTimers
 {
     private const int BatchEvents = 1024;
     private const int BatchBytes = 128 * 1024;
+
+    // A full batch, and what the native client buffers after it.
+    private const int BacklogBytes = 4 * BatchBytes;
 
     // Longer than Akka's failure detector takes to report a node as terminated to a subscriber that watches this actor.
     private static readonly TimeSpan ReconnectWait = TimeSpan.FromSeconds(30);
@@ -30,12 +35,13 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
     private bool _isStarted;
     private bool _awaitsAck;
     private bool _hasEnded;
+    private bool _hasBacklog;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     internal static Props PropsFor(
-        Watch request, IActorRef subscriber, RecoverKvClient client, CancellationToken cutOff) =>
-        Props.Create(() => new WatchActor(request, subscriber, client, cutOff)).WithDeploy(Deploy.Local);
+        Watch request, IActorRef subscriber, RecoverKvClient client, ByteBudget? memory, CancellationToken cutOff) =>
+        Props.Create(() => new WatchActor(request, subscriber, client, memory, cutOff)).WithDeploy(Deploy.Local);
 
     protected override void PreStart()
     {
@@ -106,22 +112,32 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
     private void Advance()
     {
         Fill();
-        if (_awaitsAck) return;
-        if (_buffer.Count > 0)
+        if (!_awaitsAck && _buffer.Count > 0)
         {
             Send(new WatchEvents(TakeBatch()));
             _awaitsAck = true;
             Fill();
         }
-        else if (_failure is not null)
+        else if (!_awaitsAck && _failure is not null)
         {
             End(_failure);
         }
+
+        CountBacklog(IsFull);
+    }
+
+    private bool IsFull => _buffer.Count >= BatchEvents || _bufferedBytes >= BatchBytes;
+
+    private void CountBacklog(bool hasBacklog)
+    {
+        if (hasBacklog && !_hasBacklog) memory?.Add(BacklogBytes);
+        if (!hasBacklog && _hasBacklog) memory?.Return(BacklogBytes);
+        _hasBacklog = hasBacklog;
     }
 
     private void Fill()
     {
-        while (_failure is null && _buffer.Count < BatchEvents && _bufferedBytes < BatchBytes)
+        while (_failure is null && !IsFull)
         {
             var isNew = _next is null;
             _next ??= _events!.MoveNextAsync().AsTask();
@@ -192,6 +208,7 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
         if (_events is not null) _ = CloseAsync(_events, _next, _cancellation);
         _events = null;
         _buffer.Clear();
+        CountBacklog(false);
     }
 
     private static async Task CloseAsync(

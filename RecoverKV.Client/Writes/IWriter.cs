@@ -24,6 +24,9 @@ internal readonly record struct Write(WriteOperation[] Operations, bool ReturnPr
     /// <summary>R9: null unless the caller numbers it.</summary>
     public CallerNumber? Number { get; init; }
 
+    /// <summary>Counts its result in a node's front; null in an application.</summary>
+    public ResultMemory? Result { get; init; }
+
     /// <summary>Opens a session, whose id is the uid of the result.</summary>
     public static Write OpenSession() =>
         new([]) { Number = new CallerNumber(default, 0, Random.Shared.NextInt64(1, long.MaxValue)) };

@@ -125,7 +125,10 @@ internal sealed class SpaceStores(NodeStore node, ClientUsers users) : UntypedAc
             Requests = (int)Math.Min(limits.Requests, requests.MaxBytes / Admission.RequestBytes),
             RequestBytes = Math.Min(limits.RequestBytes, requests.MaxBytes / Admission.Copies),
         };
-        return new Admission(limits, new ActorRequests(node.Metrics).Answered) { Memory = requests };
+        return new Admission(limits, new ActorRequests(node.Metrics).Answered)
+        {
+            Memory = new(requests, memory.NewBudget(Use.NativeResponses), memory.NewBudget(Use.Connections)),
+        };
     }
 
     // Null if this node has no replica of the key space.

@@ -97,7 +97,7 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <returns>False if the request must be refused.</returns>
     public async ValueTask<bool> ReserveRequestAsync(Reservation request, long bytes, CancellationToken cancellation)
     {
-        if (Requests.Waiting == 0 && request.TryGrowTo(bytes)) return true;
+        if (bytes <= Reservation.Free || Requests.Waiting == 0 && request.TryGrowTo(bytes)) return true;
         if (!TryQueue(Backlog, bytes)) return false;
         try
         {

@@ -144,7 +144,13 @@ internal enum WriteStatus
 internal sealed record WriteAnswer(
     long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
     bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null,
-    AccessError Error = AccessError.None);
+    AccessError Error = AccessError.None)
+{
+    /// <summary>The same without the keys and values that it has read.</summary>
+    internal WriteAnswer WithoutResults() => Transaction is null
+        ? this with { Previous = [], PreviousOmitted = true }
+        : this with { Transaction = Transaction with { Outcomes = [], IsOmitted = true } };
+}
 
 /// <summary>Answers to requests of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>

@@ -142,9 +142,14 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     }
 
     /// <inheritdoc cref="Backend.WriteAsync"/>
-    public ValueTask<WriteResult> WriteAsync(Write write, CancellationToken cancellation) => RunAsync(
-        static (backend, principal, write, cancellation) => backend.WriteAsync(principal, write, cancellation),
-        write, cancellation);
+    public async ValueTask<WriteResult> WriteAsync(Write write, CancellationToken cancellation)
+    {
+        // The response takes its own reservation without a pause in between.
+        using var result = new ResultMemory(backend.Budget.Responses);
+        return await RunAsync(
+            static (backend, principal, write, cancellation) => backend.WriteAsync(principal, write, cancellation),
+            write with { Result = result }, cancellation);
+    }
 
     /// <summary>The outcome that a transaction has after a revision of this node, without the keys that it
     /// reads.</summary>

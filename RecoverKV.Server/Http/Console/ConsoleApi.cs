@@ -221,12 +221,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
             throw new BadHttpRequestException("the console is busy with other requests", Status429TooManyRequests);
         try
         {
-            using var memory = new Reservation(_node.Budget.Requests);
-            var length = Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
-            var bytes = CallBytes + workBytes + MemoryPerByte * length;
-            if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
-                throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
-            var request = await ReadAsync<TRequest>(http, maxBytes, ended);
+            var request = await ReadAsync<TRequest>(http, maxBytes, ended, CallBytes + workBytes);
             await ConsoleJson.WriteLineAsync(http, await call(request, principal), ended);
         }
         finally
@@ -257,7 +252,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ended, _node.CutOff);
         try
         {
-            var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
+            var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended, LiveWatch.Memory);
             await using var client = await ConnectAsync(principal, ended);
             await LiveWatch.RunAsync(
                 client, request, (batch, limit) => ConsoleJson.WriteLineAsync(http, batch, limit), end.Token);
@@ -275,10 +270,16 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private Task<RecoverKvClient> ConnectAsync(Principal principal, CancellationToken ended) =>
         _node.ConnectAsync(principal, ended, new() { Deadline = Deadline, ConnectTimeout = Deadline });
 
-    private static Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended)
+    // The reservation lasts until the response has been sent.
+    private async Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended, long workBytes = 0)
     {
+        var memory = new Reservation(_node.Budget.Requests);
+        http.Response.RegisterForDispose(memory);
+        var bytes = workBytes + MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
+        if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
+            throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
         http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = maxBytes;
-        return ConsoleJson.ReadAsync<T>(http, ended);
+        return await ConsoleJson.ReadAsync<T>(http, ended);
     }
 
     /// <param name="After">The time of the last response that the page got.</param>

@@ -19,7 +19,7 @@ public sealed class MemoryAccountSpec
             (limit, doublings, frameBits) =>
             {
                 var limits = new MemoryBudget(limit << doublings, 1 << frameBits).Limits;
-                Assert.InRange(MemoryLimits.DataIn(limits.DataRoom), limits.Quota, limits.Heap);
+                Assert.InRange(MemoryLimits.DataIn(limits.DataCap), limits.Quota, limits.Heap);
             },
             iter: 1000);
 
@@ -146,7 +146,7 @@ public sealed class MemoryAccountSpec
     public void Nodes_that_share_a_very_small_machine_keep_their_quota()
     {
         var limits = new MemoryBudget(100 * MiB, 4 << 20).Limits;
-        Assert.Equal(16 * MiB, MemoryLimits.DataIn(limits.DataRoom));
+        Assert.Equal(16 * MiB, MemoryLimits.DataIn(limits.DataCap));
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class ReplicaFitSpec
     private const long MiB = 1024 * 1024;
 
     private readonly MemoryAccount _account = new(
-        "n1", new MemoryLimits(352 * MiB, 153 * MiB, 12 * MiB, 6 * MiB, 43 * MiB, 60 * MiB) { MaxHistory = 32 * MiB },
+        "n1", new MemoryLimits(352 * MiB, 153 * MiB, 12 * MiB, 6 * MiB, 43 * MiB, 60 * MiB) { HistoryCap = 32 * MiB },
         new(0));
 
     [Fact]

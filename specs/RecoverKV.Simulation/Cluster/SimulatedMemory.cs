@@ -12,7 +12,7 @@ internal sealed class SimulatedMemory
     private const long Unit = 1024;
 
     private static readonly MemoryLimits Limits =
-        new(Heap: 16_384 * Unit, Quota: 16_384 * Unit, History: 64 * Unit, Results: 64 * Unit, 512 * Unit, 64 * Unit)
+        new(Heap: 16_384 * Unit, Quota: 16_384 * Unit, 64 * Unit, 64 * Unit, 512 * Unit, 64 * Unit)
         {
             Unit = Unit,
         };

@@ -13,6 +13,9 @@ internal sealed class LiveWatch
     /// <summary>The most changes in a batch.</summary>
     public const int MaxChanges = 100;
 
+    /// <summary>About what its client and its kept changes take.</summary>
+    public const int Memory = 256 * 1024;
+
     private const int MaxKeyBytes = 1024;
     private const int MaxValueBytes = 200;
 
