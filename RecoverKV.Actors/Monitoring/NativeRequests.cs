@@ -4,14 +4,19 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Monitoring;
 
 /// <summary>Measures the requests of one native connection from the messages that cross it. Every answer is counted.
-/// Of the requests that arrive in one message, only the first is timed. Thread-safe.</summary>
+/// Of the requests that arrive in one message, only the first is timed, if not too many are open.
+/// Thread-safe.</summary>
 internal sealed class NativeRequests(NodeMetrics metrics)
 {
-    // Requests that a stopped replica never answers must not pile up.
-    private const int MaxTimed = 1024;
+    // Their table must fit into the memory that the account has for a connection.
+    private const int MaxTimed = 64;
+
+    // Requests that a stopped replica never answers must not keep the places.
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(RequestKind Kind, long Session, long Id), long> _arrivals = [];
+    private long _latest;
 
     /// <summary>A message has arrived from the client.</summary>
     public void Received(IClientMessage message)
@@ -64,8 +69,8 @@ internal sealed class NativeRequests(NodeMetrics metrics)
     {
         lock (_gate)
         {
-            if (_arrivals.Count == MaxTimed) _arrivals.Clear();
-            _arrivals.TryAdd((kind, session, id), Stopwatch.GetTimestamp());
+            if (_arrivals.Count == MaxTimed && Stopwatch.GetElapsedTime(_latest) > MaxWait) _arrivals.Clear();
+            if (_arrivals.Count < MaxTimed) _arrivals.TryAdd((kind, session, id), _latest = Stopwatch.GetTimestamp());
         }
     }
 

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server.Web;
 
@@ -15,7 +16,9 @@ namespace RecoverKV.Server.Web;
 /// <param name="connections">The connections of the port.</param>
 /// <param name="opening">See <see cref="WebPort.Opening"/>.</param>
 /// <param name="failed">Gets the exception on which Kestrel silently stops accepting connections.</param>
-internal sealed class BoundedListeners(PortConnections connections, Task opening, Action<Exception> failed)
+/// <param name="memory">See <see cref="WebPort.Memory"/>.</param>
+internal sealed class BoundedListeners(
+    PortConnections connections, Task opening, Action<Exception> failed, ByteBudget? memory)
     : IConnectionListenerFactory
 {
     private const int KeepAliveSeconds = 30;
@@ -32,15 +35,14 @@ internal sealed class BoundedListeners(PortConnections connections, Task opening
                 : new ReservedListener(endpoint, Bind, opening, socket => TransportOf(_ => socket)),
             connections, failed);
 
-    private static SocketTransportFactory TransportOf(Func<EndPoint, Socket> bind) => new(
-        Options.Create(new SocketTransportOptions
-        {
-            CreateBoundListenSocket = bind,
-            MaxReadBufferSize = ReadBuffer,
-            // Saves two system calls per read, for 4 KiB per idle connection.
-            WaitForDataBeforeAllocatingBuffer = false,
-        }),
-        NullLoggerFactory.Instance);
+    private SocketTransportFactory TransportOf(Func<EndPoint, Socket> bind)
+    {
+        var options = SocketBuffers.OptionsFor(memory);
+        (options.CreateBoundListenSocket, options.MaxReadBufferSize) = (bind, ReadBuffer);
+        // Saves two system calls per read, for 4 KiB per idle connection.
+        options.WaitForDataBeforeAllocatingBuffer = false;
+        return new(Options.Create(options), NullLoggerFactory.Instance);
+    }
 
     // Accepted sockets inherit the keep-alive, which is that of etcd.
     private static Socket Bind(EndPoint endpoint)

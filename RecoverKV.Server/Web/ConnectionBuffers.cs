@@ -22,7 +22,7 @@ internal sealed class ConnectionBuffers : MemoryPool<byte>, IMemoryPoolFeature
     private long _rented, _counted;
     private bool _isClosed;
 
-    private ConnectionBuffers(ByteBudget memory, Action? abort) => (_memory, _abort) = (memory, abort);
+    public ConnectionBuffers(ByteBudget memory, Action? abort) => (_memory, _abort) = (memory, abort);
 
     public override int MaxBufferSize => int.MaxValue;
 

@@ -44,7 +44,8 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
                 listen => listen.Use(next => connection => application.RunAsync(connection, next)));
             foreach (var url in port.Addresses) await AddAsync(options, url);
             var listeners = new BoundedListeners(
-                _connections, port.Opening, cause => port.Failed?.Invoke(NodeSockets.PortLost(port.Name, cause)));
+                _connections, port.Opening, cause => port.Failed?.Invoke(NodeSockets.PortLost(port.Name, cause)),
+                port.Memory);
             _kestrel = new KestrelServer(Options.Create(options), listeners, NullLoggerFactory.Instance);
             await _kestrel.StartAsync(application, CancellationToken.None);
         }

@@ -57,6 +57,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
         _logins = new ConsoleLogins(node);
     }
 
+    private static BadHttpRequestException NoMemory =>
+        new("this node has no memory for the request", Status429TooManyRequests);
+
     private bool IsEditable => _settings.Http.Console == ConsoleAccess.ReadWrite;
 
     private int LongestWrite => _node.View is { } view ? view.MaxKeyBytes + view.MaxValueBytes : _settings.LongestWrite;
@@ -252,7 +255,11 @@ internal sealed class ConsoleApi : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ended, _node.CutOff);
         try
         {
-            var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended, LiveWatch.Memory);
+            using var memory = new Reservation(_node.Budget.Watches);
+            if (!memory.TryGrowTo(LiveWatch.Memory)) throw NoMemory;
+            var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
+            // Large requests wait until no other holds any of their memory.
+            http.Features.GetRequiredFeature<Reservation>().Dispose();
             await using var client = await ConnectAsync(principal, ended);
             await LiveWatch.RunAsync(
                 client, request, (batch, limit) => ConsoleJson.WriteLineAsync(http, batch, limit), end.Token);
@@ -274,10 +281,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private async Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended, long workBytes = 0)
     {
         var memory = new Reservation(_node.Budget.Requests);
+        http.Features.Set(memory);
         http.Response.RegisterForDispose(memory);
         var bytes = workBytes + MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
-        if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
-            throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
+        if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended)) throw NoMemory;
         http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = maxBytes;
         return await ConsoleJson.ReadAsync<T>(http, ended);
     }
