@@ -77,7 +77,9 @@ internal sealed class ReadIndex(ProtocolContext context, ReplicaLog log, ReadLea
     public void Send()
     {
         if (_needed <= _reply.Request || !lease.Serves) return;
-        var pause = _needed <= _sent ? context.Options.HeartbeatInterval + context.Timing.ResponseGrace
+        var pause = _needed <= _sent
+            ? (log.IsInSync ? _confirmations.Timeout : null)
+                ?? context.Options.HeartbeatInterval + context.Timing.ResponseGrace
             : _sent > _reply.Request ? MinInterval
             : TimeSpan.Zero;
         if (context.Now - _sentAt >= pause) Request();

@@ -7,6 +7,28 @@ namespace RecoverKV.Specs.Protocol.Scripts;
 /// <summary>R5: reads that a majority confirms, and leases that a clock cannot be trusted with.</summary>
 public sealed class ConfirmedReadScriptsSpec
 {
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(5, 2)]
+    public void A_read_asks_only_a_majority_until_one_of_it_is_silent(int members, int peers)
+    {
+        var cluster = new LinkedCores(members, change: options => options with { ReadsByMajority = true });
+        cluster.Put("k");
+        Assert.True(cluster.Finds(1, "k"));
+        var requests = cluster.Record(packet => packet is { From: 1, Message: Confirm });
+
+        Assert.True(cluster.Finds(1, "k"));
+        Assert.Equal(peers, requests.Count);
+
+        var (silent, began) = (requests[0].To, cluster[1].Now);
+        cluster.Hold(packet => packet.To == silent);
+        Assert.True(cluster.Finds(1, "k"));
+        Assert.InRange(cluster[1].Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(30));
+        var later = cluster.Record(packet => packet is { From: 1, Message: Confirm });
+        Assert.True(cluster.Finds(1, "k"));
+        Assert.DoesNotContain(silent, later[..peers].Select(packet => packet.To));
+    }
+
     [Fact]
     [ScriptOf(InjectedBugs.EarlierConfirmationUsed)]
     public void A_confirmation_serves_only_the_reads_that_arrived_before_it_began()

@@ -131,7 +131,7 @@ public sealed class RestScriptsSpec
         _cluster.Wait(1000);
         var (log, messages) = (_cluster[1].Core.Committed, _cluster.Messages);
         for (var renewal = 0; renewal < 10; renewal++, MessagesAtRest(4000)) _cluster.BeginKeepAlive(1, LeaseId);
-        Assert.Equal((log, (20 + 10) * 4), (_cluster[1].Core.Committed, _cluster.Messages - messages));
+        Assert.Equal((log, 20 * 4 + 10 * 2), (_cluster[1].Core.Committed, _cluster.Messages - messages));
         Assert.Equal(11, _cluster.Responses<Effect.AnswerLeases>().Count(e => e.Reply.Status == ReadStatus.Done));
         Assert.True(HasLease);
     }
