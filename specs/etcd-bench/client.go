@@ -26,7 +26,7 @@ func connectAs(user string, urls ...string) (*clientv3.Client, error) {
 	quiet := logutil.DefaultZapLoggerConfig
 	quiet.OutputPaths = nil
 	return clientv3.New(clientv3.Config{Endpoints: urls, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet,
-		Username: user, Password: password})
+		Username: user, Password: password, TLS: clientTLS})
 }
 
 // spread opens clients whose connections lead to the nodes of -at in turn. A single client has all their endpoints, and

@@ -25,6 +25,8 @@ type cluster struct {
 	settings func(node int) string
 	// The user of the clients that spread opens, if authentication is enabled.
 	user string
+	// Those of the rows calls.
+	callers *callers
 	// As of the last call of findLeader.
 	leader int
 	// The last one is for a node that joins.
@@ -65,10 +67,17 @@ func startCluster(s *store, etcdFlags string) (*cluster, error) {
 }
 
 func (c *cluster) peerPort(i int) int     { return c.port + members + 1 + i }
-func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }
-func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.peerPort(i)) }
+func (c *cluster) clientURL(i int) string { return url("127.0.0.1", c.port+i) }
+func (c *cluster) peerURL(i int) string   { return url("127.0.0.1", c.peerPort(i)) }
 func (c *cluster) logFile(i int) string   { return filepath.Join(c.dir, fmt.Sprintf("n%d.log", i)) }
 func (c *cluster) follower() int          { return (c.leader + 1) % members }
+
+func url(host string, port int) string {
+	if clientTLS != nil {
+		return fmt.Sprint("https://", host, ":", port)
+	}
+	return fmt.Sprint("http://", host, ":", port)
+}
 
 // targets are the nodes that -at selects.
 func (c *cluster) targets() []int {
@@ -91,6 +100,10 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	if c.name == "lease" {
 		config += "\nrecoverkv.read-mode = lease"
 	}
+	if own := tlsFile(fmt.Sprint("n", i)); clientTLS != nil {
+		config += fmt.Sprintf("\nrecoverkv.tls { mode = on, authority = %q, certificate = %q, key = %q }",
+			tlsFile("authority.pem"), own+".pem", own+".key")
+	}
 	if *roundTrip > 0 {
 		config += fmt.Sprintf("\nrecoverkv.bind.host = %q", peerHost())
 	}
@@ -108,10 +121,16 @@ func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 	name := fmt.Sprintf("n%d", i)
 	process := command(c.program, "--name", name, "--data-dir", filepath.Join(c.dir, name),
 		"--listen-client-urls", c.clientURL(i), "--advertise-client-urls", c.clientURL(i),
-		"--listen-peer-urls", fmt.Sprint("http://", peerHost(), ":", c.peerPort(i)),
+		"--listen-peer-urls", url(peerHost(), c.peerPort(i)),
 		"--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
 	process.Args = append(process.Args, strings.Fields(c.etcdFlags)...)
+	for _, port := range []string{"--", "--peer-"} {
+		if clientTLS != nil {
+			process.Args = append(process.Args, port+"trusted-ca-file", tlsFile("authority.pem"),
+				port+"cert-file", tlsFile(name+".pem"), port+"key-file", tlsFile(name+".key"))
+		}
+	}
 	if i == members {
 		process.Args = append(process.Args, "--initial-cluster-state", "existing")
 	}
@@ -175,6 +194,9 @@ func (c *cluster) settle() {
 }
 
 func (c *cluster) stop() {
+	if c.callers != nil {
+		c.callers.close()
+	}
 	c.closeOthers()
 	for _, client := range c.clients {
 		if client != nil {

@@ -17,9 +17,10 @@ func compare(stores []*store, selected []row) error {
 		if i == 0 || r.bench != "" && selected[i-1].bench == "" {
 			printHeader(stores, r)
 		}
-		if !r.shared {
+		if !r.shared || i > 0 && (r.prepare == nil) != (selected[i-1].prepare == nil) {
 			warm.stop()
-		} else if err := warm.start(stores); err != nil {
+		}
+		if err := warm.start(stores, r); err != nil {
 			return err
 		}
 		results := make([]series, len(stores))
@@ -71,12 +72,17 @@ func measureRow(r row, s *store, c *cluster) (figures []figure, err error) {
 	return figures, c.withLogs(err)
 }
 
-func (warm warmClusters) start(stores []*store) error {
+func (warm warmClusters) start(stores []*store, r row) error {
+	if !r.shared {
+		return nil
+	} else if r.prepare == nil {
+		r.prepare = warmUp
+	}
 	for _, s := range stores[len(warm):] {
-		c, err := startCluster(s, "")
+		c, err := startCluster(s, "--quota-backend-bytes 8000000000")
 		if err == nil {
 			warm[s] = c
-			err = c.withLogs(warmUp(c))
+			err = c.withLogs(r.prepare(c))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)

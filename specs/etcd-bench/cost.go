@@ -41,24 +41,26 @@ func costOf(c *cluster, feature string, enable func() error) ([]figure, error) {
 
 // costOfUsers has a user whose one role covers the keys of the load.
 func costOfUsers(c *cluster) ([]figure, error) {
-	return costOf(c, "users", func() (err error) {
-		check := func(_ any, failure error) {
-			if err == nil {
-				err = failure
-			}
+	return costOf(c, "users", func() error { return c.enableUsers("bench/", "bench0") })
+}
+
+// enableUsers adds root, and the user bench, whose one role has a range of keys.
+func (c *cluster) enableUsers(from, to string) (err error) {
+	check := func(_ any, failure error) {
+		if err == nil {
+			err = failure
 		}
-		admin := c.clients[c.leader]
-		for _, name := range []string{"root", "bench"} {
-			check(admin.UserAdd(running, name, password))
-			check(admin.RoleAdd(running, name))
-			check(admin.UserGrantRole(running, name, name))
-		}
-		check(admin.RoleGrantPermission(running, "bench", "bench/", "bench0",
-			clientv3.PermissionType(clientv3.PermReadWrite)))
-		check(admin.AuthEnable(running))
-		c.user = "bench"
-		return err
-	})
+	}
+	admin := c.clients[c.leader]
+	for _, name := range []string{"root", "bench"} {
+		check(admin.UserAdd(running, name, password))
+		check(admin.RoleAdd(running, name))
+		check(admin.UserGrantRole(running, name, name))
+	}
+	check(admin.RoleGrantPermission(running, "bench", from, to, clientv3.PermissionType(clientv3.PermReadWrite)))
+	check(admin.AuthEnable(running))
+	c.user = "bench"
+	return err
 }
 
 func costOfArchive(c *cluster) ([]figure, error) {

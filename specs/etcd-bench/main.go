@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -23,7 +24,7 @@ With the NAME lease, its nodes have read-mode = lease.
 var (
 	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
 		";\nthe part before a hyphen selects a group, and api all but the native rows;\n"+
-		"large, cost, restore, snapshot, bulk, many, members, kills, dense and actor are only run by name")
+		"large, cost, restore, snapshot, bulk, many, members, kills, dense, actor and calls are only run by name")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
 	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")
@@ -34,6 +35,8 @@ var (
 	other       = flag.String("other", "",
 		"the `COMMAND` of a node of a further store, with {index} (0 to 2), {dir} and {port};\n"+
 			"it need only answer Put and Range, and node 0 counts as its leader")
+	seed       = flag.Int64("seed", 1, "draws the sizes in the rows calls")
+	secure     = flag.Bool("secure", false, "TLS on all ports, and users, in the rows calls")
 	keyCount   = flag.Int("keys", 1000000, "keys in the rows restore, snapshot and many, a multiple of 100")
 	megabytes  = flag.Int("megabytes", 450, "the size of the data in the row bulk")
 	spaceCount = flag.Int("spaces", 450, "key spaces in the rows spaces and dense")
@@ -83,6 +86,8 @@ func run() error {
 		return errors.New("-kills must be positive, and -round-trip and -retry must not be negative")
 	case *at != "all" && *at != "leader" && *at != "follower":
 		return fmt.Errorf("-at: expected all, leader or follower, got %q", *at)
+	case *secure && !strings.HasPrefix(selected[0].name, "calls-"):
+		return errors.New("-secure is only for the rows calls")
 	case *hold != "" && (len(selected) != 1 || selected[0].bench != ""):
 		return errors.New("-hold needs one row that is not native, such as -rows puts-1")
 	}
@@ -91,6 +96,9 @@ func run() error {
 	}
 	defer os.RemoveAll(work)
 	stores, err := selectStores(flag.Args())
+	if drawSizes(*seed); err == nil && *secure {
+		err = createCertificates(stores[0].program)
+	}
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,8 @@ type row struct {
 	run func(*cluster) ([]figure, error)
 	// Whether it runs on the store's one warm cluster. Otherwise each round gets a new cluster, which it may damage.
 	shared bool
+	// Takes the place of warmUp on that cluster.
+	prepare func(*cluster) error
 	// Whether a minimal store can run it.
 	minimal bool
 	// Whether the groups all and api leave it out.
@@ -51,9 +53,10 @@ type figure struct {
 //	many     the same with small keys, which are put in transactions of 100
 //	members  the longest call while a node joins or is removed, or the leader hands over
 //	dense    the cold start of many key spaces with tenants, and the kill of one of their nodes
-//	actor    RecoverKV's cluster actor over Akka.Remote against etcd's client, and what a killed node costs it
+//	actor    what a killed node costs RecoverKV's cluster actor
+//	calls    each load of loads.go through each interface, as calls-INTERFACE-LOAD
 //	native   each store's own client; every key is written once, and then read back and compared
-var rows = []row{
+var rows = append([]row{
 	{name: "start", run: firstPuts, minimal: true},
 	calls("puts", "Puts/s", 256, 100),
 	calls("puts", "Puts/s", 64, 100),
@@ -96,7 +99,6 @@ var rows = []row{
 	onlyAs("members-remove-leader", fault("", "The leader is removed", theLeader, removeMember)),
 	onlyAs("members-move-leader", fault("", "The leader hands over", theLeader, moveLeader)),
 	{name: "dense", run: denseSpaces, byName: true},
-	{name: "actor-calls", run: actorCalls, byName: true},
 	{name: "actor-kills", run: actorKills, byName: true},
 	native("256", "multi --callers 256 --count 400000", rates("256 callers"), putGet(256, 50000), ""),
 	native("tls", "multi --callers 256 --count 400000 --tls", rates("256 callers, TLS"), nil, ""),
@@ -106,7 +108,7 @@ var rows = []row{
 	native("restart", "recovery --count 1000000 --more 1000", restartOfOne, restart,
 		fmt.Sprint("--snapshot-count ", 100000/restartBatch)),
 	native("outage", "recovery --count 1000000 --all", restartOfAll, nil, ""),
-}
+}, callRows()...)
 
 // onlyAs makes a row that runs only by this name.
 func onlyAs(name string, r row) row {
@@ -117,9 +119,11 @@ func onlyAs(name string, r row) row {
 func rowNames() string {
 	var names []string
 	for _, r := range rows {
-		names = append(names, r.name)
+		if !strings.HasPrefix(r.name, "calls-") {
+			names = append(names, r.name)
+		}
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(append(names, "calls-INTERFACE-LOAD"), ", ")
 }
 
 // selectRows returns the rows in the order of the table.

@@ -40,6 +40,9 @@ func printSetup(stores []*store) {
 	fmt.Printf("Measured on %s with %s, on %d cores (%s).\n",
 		time.Now().Format("2006-01-02"), strings.Join(versions, ", "), runtime.NumCPU(), processor)
 	fmt.Printf("Medians and ranges with `-rounds %d -seconds %g -warmup %g -at %s`.\n", *rounds, *seconds, *warmup, *at)
+	if strings.Contains(*rowList, "calls") {
+		fmt.Printf("The calls have `-seed %d -secure=%t`.\n", *seed, *secure)
+	}
 	if *retryAfter > 0 {
 		fmt.Printf("During faults, callers retry after %s, and a call's time includes all its attempts.\n", *retryAfter)
 	}
