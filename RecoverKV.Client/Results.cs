@@ -99,6 +99,9 @@ internal static class Detach
         return detached;
     }
 
+    internal static ScanItem Of(ScanItem item) =>
+        new(item.Key.Detach(), OwnsItsMemory(item.Value) ? item.Value : item.Value.ToArray(), item.Uid, item.Numbers);
+
     internal static KeyValue Of(KeyValue item) => item with
     {
         Key = item.Key.Detach(),

@@ -139,10 +139,10 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
             return new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
                 $"a change of {bytes} bytes does not fit in recoverkv.frame-size");
         return page.Items.Count != 1
-            || page.Items[0] is var item && item.Key.Length + item.Version.Value.Length <= maxMessageBytes
+            || page.Items[0] is var item && item.Key.Length + item.Value.Length <= maxMessageBytes
             ? page
             : new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
-                $"a value of {page.Items[0].Version.Value.Length} bytes does not fit in recoverkv.frame-size");
+                $"a value of {page.Items[0].Value.Length} bytes does not fit in recoverkv.frame-size");
     }
 
     /// <summary>Sends a page of a scan at once.</summary>
@@ -150,8 +150,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     {
         var caller = isAudited ? Audited(to, page.Error, page.Text) : (Caller)to;
         if (caller.Link is ClientConnection connection
-            && !connection.HasMemoryFor(HistoryCodec.SizeOf(page.History)
-                + page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))
+            && !connection.HasMemoryFor(HistoryCodec.SizeOf(page.History) + 64L * page.Items.Count + page.ItemBytes()))
             page = new ScanReply(page.Id, ReadStatus.Busy, [], default);
         caller.Client.Tell(page, sender);
     }

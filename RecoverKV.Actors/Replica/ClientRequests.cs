@@ -86,7 +86,9 @@ internal sealed class ClientRequests
             case Effect.Administered(var request): Access.Administered(request); break;
             case Effect.AnswerRead(var caller, var answer):
                 _callers.Answer(caller, answer);
-                Charge(caller, answer.Versions, static version => version?.Value.Length ?? 0);
+                var bytes = 0L;
+                foreach (var version in answer.Versions) bytes += version?.Value.Length ?? 0;
+                Charge(caller, answer.Versions.Length, bytes);
                 break;
             case Effect.AnswerLeases(var caller, var reply):
                 _callers.Send(caller, reply with { View = RedirectFor(reply.Status) }, _gateway);
@@ -178,17 +180,16 @@ internal sealed class ClientRequests
     private void SendPage(ICaller caller, ScanReply page)
     {
         _callers.Send(caller, _callers.Fit(page) with { View = RedirectFor(page.Status) }, _gateway);
-        Charge(caller, page.Items, static item => item.Version.Value.Length);
-        Charge(caller, page.History?.Entries ?? [], HistoryCodec.SizeOf);
-        Charge(caller, page.History?.Changes ?? [], HistoryCodec.SizeOf);
+        Charge(caller, page.Items.Count, page.ItemBytes());
+        if (page.History is not { } history) return;
+        Charge(caller, history.Entries.Count, history.Entries.Sum(entry => (long)HistoryCodec.SizeOf(entry)));
+        Charge(caller, history.Changes.Count, history.Changes.Sum(change => (long)HistoryCodec.SizeOf(change)));
     }
 
     // A response of less than one unit is free.
-    private void Charge<T>(ICaller caller, IReadOnlyList<T> items, Func<T, int> sizeOf)
+    private void Charge(ICaller caller, int items, long bytes)
     {
-        var bytes = 0L;
-        for (var i = 0; i < items.Count; i++) bytes += sizeOf(items[i]);
-        if (RequestCost.OfResponse(items.Count, bytes) is >= 1 and var units)
+        if (RequestCost.OfResponse(items, bytes) is >= 1 and var units)
             _context.Router.Admission.Charge(caller.Share.Principal, units);
     }
 

@@ -90,23 +90,32 @@ internal sealed partial class KeyValueState
         }
 
         var maxItems = Math.Clamp(request.MaxItems, 1, MaxItemsOfPage);
-        var items = new List<ScanItem>();
-        var (bytes, looked, count) = (0L, 0, 0L);
-        ReadOnlyMemory<byte> last = default;
-        foreach (var (key, found) in Within(rest, request.Reverse, point))
+        if (query is { CountOnly: true, HasFilters: false } && _keys.CountByIndex(rest, point) is { } all)
         {
-            if (looked++ == MaxKeysLookedAt) return Page(ScanCursor.After(new Key(last)));
-            last = key;
-            if (found is not { } record || query?.Admits(record.Fields.Created, record.Fields.Modified) == false)
+            return new ScanReply(
+                request.Id, ReadStatus.Done, [], default, Uid: Applied.Value, Revision: revision, Count: all);
+        }
+
+        var items = new List<ScanItem>(1);
+        var (bytes, looked, count, last) = (0L, 0, 0L, 0);
+        var hasFilters = query is { HasFilters: true };
+        foreach (var slot in _keys.Slots(rest, request.Reverse, point))
+        {
+            if (looked++ == MaxKeysLookedAt) return Page(ScanCursor.After(new Key(_keys.KeyAt(last))));
+            last = slot;
+            if (!_keys.TryRead(slot, point, out var record)
+                || hasFilters && !query!.Admits(record.Fields.Created, record.Fields.Modified))
                 continue;
             count++;
             if (query is { CountOnly: true }) continue;
             var value = query is { KeysOnly: true } ? default : record.Value;
             // The constant allows for the encoded metadata and lengths.
-            bytes += key.Length + value.Length + 64;
+            bytes += record.Key.Length + value.Length + 64;
             if (items.Count == maxItems || (items.Count > 0 && bytes > maxBytes))
                 return Page(ScanCursor.After(items[^1].Key));
-            items.Add(Item(record, value));
+            // A page that has come this far is probably filled.
+            if (items.Count == 128) items.EnsureCapacity(Math.Min(maxItems, 1024));
+            items.Add(new ScanItem(new Key(record.Key), value, record.Fields.Uid, record.Fields.Numbers));
         }
 
         return Page(default);
@@ -119,19 +128,6 @@ internal sealed partial class KeyValueState
     /// <summary>A run of a transaction on the keys as they were at a revision, which changes nothing.</summary>
     internal TransactionRun RunOnHistory(long revision) =>
         new(_keys, _leases, Uid.Zero, revision + 1, _keys.History.LastOf(revision), isRetry: true, maxBytes: 0);
-
-    // The hash table finds one key several times faster than the order of keys does.
-    private IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(
-        KeyRange range, bool reverse, long point) =>
-        range.Single is { } key ? [(key.Bytes, _keys.Find(key, point))] : _keys.Within(range, reverse, point);
-
-    private static ScanItem Item(in KeyRecord record, ReadOnlyMemory<byte> value)
-    {
-        var fields = record.Fields;
-        return new ScanItem(
-            new Key(record.Key), new Version(value, fields.Uid),
-            fields.Numbers);
-    }
 
     /// <summary>R13: describes a lease for a client.</summary>
     /// <param name="id">Its id.</param>

@@ -62,6 +62,10 @@ public sealed record RangeQuery
     /// a transaction does. It is not encoded, so only a scan within a node's process can use it.</summary>
     internal long Changes { get; init; }
 
+    /// <summary>Whether it has a bound of revisions.</summary>
+    internal bool HasFilters =>
+        this is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
+
     /// <summary>Whether a key is within the bounds of revisions.</summary>
     internal bool Admits(long created, long modified) =>
         (MinModRevision == 0 || modified >= MinModRevision) && (MaxModRevision == 0 || modified <= MaxModRevision)

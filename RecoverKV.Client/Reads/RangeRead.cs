@@ -59,9 +59,7 @@ internal static class RangeRead
         return new RangeResult(revision, items, items.Count, more);
     }
 
-    private static KeyValue ItemOf(ScanItem item) => new(
-        item.Key.Detach(), Detach.Of(item.Version)!.Value, item.Numbers.CreateRevision, item.Numbers.ModRevision,
-        item.Numbers.Version, item.Numbers.Lease, item.Version.Uid);
+    private static KeyValue ItemOf(ScanItem item) => Detach.Of(item).ToKeyValue();
 
     // Values that were read only to sort by them are not told.
     private static List<KeyValue> Sorted(List<KeyValue> items, RangeQuery query)

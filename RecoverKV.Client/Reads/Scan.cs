@@ -33,8 +33,7 @@ internal sealed class Scan(Func<Pages> newPages, ScanOptions options, EventLoop 
                 if (options is { Revision: 0, AllowMixedRevisions: false })
                     request = request with { Query = request.Query ?? new() { Revision = page.Revision } };
                 if (!isLast) next = ContinueAsync(pages, request, end.Token);
-                yield return page.Items.Select(
-                    static item => item with { Key = item.Key.Detach(), Version = Detach.Of(item.Version)! });
+                yield return page.Items.Select(Detach.Of);
                 if (isLast) yield break;
             }
             while (true);

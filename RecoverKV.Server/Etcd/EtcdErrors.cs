@@ -73,8 +73,7 @@ internal static class EtcdErrors
     public static RpcException NoMemory(IMessage? response) => response switch
     {
         null or Api.RangeResponse => TooManyRequests,
-        Api.WatchResponse or Api.EncodedEvents =>
-            Other(StatusCode.Unavailable, "this node has no memory for the events now"),
+        Api.WatchResponse => Other(StatusCode.Unavailable, "this node has no memory for the events now"),
         _ => RpcCall.ResponseLost,
     };
 

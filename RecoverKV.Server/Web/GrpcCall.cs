@@ -152,7 +152,15 @@ internal sealed class GrpcCall(
     {
         frame[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(frame[1..], frame.Length - PrefixBytes);
-        response.WriteTo(frame[PrefixBytes..]);
+        var list = (response as IListMessage)?.List;
+        var at = frame.Length - (list?.Size ?? 0);
+        response.WriteTo(frame[PrefixBytes..at]);
+        if (list is null) return;
+        foreach (var piece in PieceWriter.Of(list))
+        {
+            piece.Span.CopyTo(frame[at..]);
+            at += piece.Length;
+        }
     }
 
     private static string PercentEncoded(string text) => string.Concat(Encoding.UTF8.GetBytes(text)
@@ -196,7 +204,7 @@ internal sealed class GrpcCall(
     private Task WriteAsync(IMessage response, bool flush)
     {
         Begin();
-        var size = PrefixBytes + response.CalculateSize();
+        var size = PrefixBytes + Pieces.SizeOf(response);
         Traffic?.AddSent(size - PrefixBytes);
         if (size > CallBudget.Small) return SendLargeAsync(response, size, PiecesOf(response, size - PrefixBytes));
         var body = Http.Response.BodyWriter;
@@ -211,6 +219,6 @@ internal sealed class GrpcCall(
     {
         var prefix = new byte[PrefixBytes];
         BinaryPrimitives.WriteInt32BigEndian(prefix.AsSpan(1), size);
-        return (size > Pieces.Size ? Pieces.Binary(response) : [response.ToByteArray()]).Prepend(prefix);
+        return Pieces.Binary(response).Prepend(prefix);
     }
 }

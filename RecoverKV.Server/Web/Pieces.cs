@@ -16,9 +16,14 @@ internal static class Pieces
     /// <summary>About what the objects of one key, or of another element of a list, take.</summary>
     public const int MemoryPerItem = 256;
 
+    /// <summary>The size of a message in the binary format.</summary>
+    public static int SizeOf(IMessage message) =>
+        message.CalculateSize() + ((message as IListMessage)?.List?.Size ?? 0);
+
     /// <summary>About what the objects of a message take. Elements of long lists are taken to be flat.</summary>
-    public static long MemoryOf(IMessage message) => message.Descriptor.Fields.InDeclarationOrder()
-        .Sum(field => field.Accessor.GetValue(message) switch
+    public static long MemoryOf(IMessage message) => message is IListMessage { List: { } encoded }
+        ? (long)MemoryPerItem * encoded.Count
+        : message.Descriptor.Fields.InDeclarationOrder().Sum(field => field.Accessor.GetValue(message) switch
         {
             IMessage inner => MemoryOf(inner),
             IList list => (long)MemoryPerItem * list.Count
@@ -26,8 +31,17 @@ internal static class Pieces
             _ => 0,
         });
 
-    /// <summary>The pieces of Protobuf's binary format.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Binary(IMessage message)
+    /// <summary>The pieces of Protobuf's binary format. Each is valid until the next is read.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Binary(IMessage message) =>
+        message is IListMessage { List: { } list } ? PieceWriter.Of(list).Prepend(message.ToByteArray())
+        : message.CalculateSize() <= Size ? [message.ToByteArray()]
+        : Split(message);
+
+    /// <summary>The pieces as UTF-8.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Utf8(IEnumerable<string> pieces) =>
+        pieces.Select(static piece => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(piece));
+
+    private static IEnumerable<ReadOnlyMemory<byte>> Split(IMessage message)
     {
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
@@ -38,14 +52,10 @@ internal static class Pieces
                 yield return Head(field, size);
                 if (value is ByteString bytes) yield return bytes.Memory;
                 else if (size <= Size) yield return ((IMessage)value).ToByteArray();
-                else foreach (var piece in Binary((IMessage)value)) yield return piece;
+                else foreach (var piece in Split((IMessage)value)) yield return piece;
             }
         }
     }
-
-    /// <summary>The pieces as UTF-8.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Utf8(IEnumerable<string> pieces) =>
-        pieces.Select(static piece => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(piece));
 
     // Whether the field has messages or bytes, which are encoded one by one.
     private static bool IsSplit(IMessage message, FieldDescriptor field, out IEnumerable values)

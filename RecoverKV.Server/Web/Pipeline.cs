@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 
 namespace RecoverKV.Server.Web;
 
@@ -42,11 +43,14 @@ internal static class Pipeline
                 }
             }
 
-            await last;
+            // Most streams end with their client's reset, and each further throw would cost more than a keep-alive.
+            call.IsReset = last.Exception?.InnerException is IOException and not BadHttpRequestException
+                || last.IsCanceled && call.Http.RequestAborted.IsCancellationRequested;
+            if (!call.IsReset) await last;
         }
         finally
         {
-            await end.CancelAsync();
+            if (open.Count > 0 || next is not null) await end.CancelAsync();
             await Task.WhenAll([.. open, next ?? Task.CompletedTask])
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

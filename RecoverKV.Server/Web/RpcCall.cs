@@ -23,6 +23,9 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     // Kestrel's buffer of a response, and the piece that is being added to it.
     private const int SendingBytes = 96 * 1024;
 
+    // What is written between two flushes: two whole frames of HTTP/2.
+    private const int BlockBytes = 32 * 1024;
+
     // From this size on, the values of a response matter if they are overwritten while it is sent.
     private const int LongResponse = 1024 * 1024;
 
@@ -38,6 +41,9 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
 
     /// <summary>What its connection holds; null until it runs.</summary>
     public ClientShare? Share { get; private set; }
+
+    /// <summary>Whether its service has returned because the client has ended the call.</summary>
+    public bool IsReset { get; set; }
 
     /// <summary>The error for a response to a request that may have changed something, and so has not failed.</summary>
     public static RpcException ResponseLost =>
@@ -66,6 +72,7 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         {
             if (!isAdmitted) throw noMemory(null);
             await serve(this);
+            if (IsReset) return Status.DefaultCancelled;
         }
         catch (RpcException e)
         {
@@ -180,24 +187,24 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         if (!await held.HoldAsync(memory, Http.RequestAborted)) throw noMemory(response);
         // Before the start, Kestrel cannot take more than one buffer of an HTTP/1 response.
         await Http.Response.StartAsync(Http.RequestAborted);
-        var (body, unflushed) = (Http.Response.BodyWriter, 0);
+        var (body, unflushed, space) = (Http.Response.BodyWriter, 0, Memory<byte>.Empty);
         // A response keeps its values alive although they are overwritten meanwhile, which no budget counts.
         var isExhausted = size > LongResponse ? GarbageCollector.WatchForExhaustion() : null;
         foreach (var piece in pieces)
         {
             for (int at = 0, length; at < piece.Length; at += length)
             {
-                // Without a minimum, Kestrel returns no space once the client has gone.
-                var space = body.GetMemory(1);
-                length = Math.Min(space.Length, piece.Length - at);
-                piece.Slice(at, length).CopyTo(space);
-                body.Advance(length);
-                if ((unflushed += length) < Pieces.Size) continue;
-                unflushed = 0;
+                if (space.IsEmpty) space = body.GetMemory(BlockBytes)[..BlockBytes];
+                length = Math.Min(space.Length - unflushed, piece.Length - at);
+                piece.Slice(at, length).CopyTo(space[unflushed..]);
+                if ((unflushed += length) < space.Length) continue;
+                body.Advance(unflushed);
+                (unflushed, space) = (0, default);
                 await FlushAsync(budget.Timeout, isExhausted);
             }
         }
 
+        if (unflushed > 0) body.Advance(unflushed);
         await FlushAsync(budget.Timeout, isExhausted);
     }
 
@@ -208,32 +215,22 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     protected async Task FlushAsync(TimeSpan timeout, Func<bool>? isExhausted = null)
     {
         Task flush = Http.Response.BodyWriter.FlushAsync(Http.RequestAborted).AsTask();
-        // The buffer of HTTP/1 is the socket's, which only shows that it is full. A large response has reserved it.
-        var buffer = !flush.IsCompleted && timeout == TimeSpan.MaxValue && !HttpProtocol.IsHttp2(Http.Request.Protocol)
-            ? budget.Connections
-            : null;
-        buffer?.Add(SendingBytes);
-        try
+        for (var since = Stopwatch.GetTimestamp(); !flush.IsCompleted;)
         {
-            for (var since = Stopwatch.GetTimestamp(); ;)
+            // HTTP/1 writes straight to the socket, whose buffers close no connection by themselves.
+            var isOverdrawn = !HttpProtocol.IsHttp2(Http.Request.Protocol)
+                && ConnectionBuffers.IsOverdrawn(budget.Connections);
+            var waited = Stopwatch.GetElapsedTime(since);
+            if (isExhausted?.Invoke() is true || isOverdrawn || waited >= timeout
+                || (waited >= ContendedTimeout && budget.IsContended))
             {
-                var waited = Stopwatch.GetElapsedTime(since);
-                if (isExhausted?.Invoke() is true || ConnectionBuffers.IsOverdrawn(buffer) || waited >= timeout
-                    || (waited >= ContendedTimeout && budget.IsContended))
-                {
-                    Http.Abort();
-                    await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    throw new OperationCanceledException();
-                }
-
-                await flush.WaitAsync(TimeSpan.FromMilliseconds(isExhausted is null ? 1000 : 100))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (flush.IsCompleted) break;
+                Http.Abort();
+                await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw new OperationCanceledException();
             }
-        }
-        finally
-        {
-            buffer?.Return(SendingBytes);
+
+            await flush.WaitAsync(TimeSpan.FromMilliseconds(isExhausted is null ? 1000 : 100))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await flush;

@@ -38,7 +38,7 @@ internal sealed class ReadService(
         if (_queries.Check(scan) is { } invalid) Refuse(caller, scan, ReadStatus.Invalid, invalid);
         else if (scan.Consistency == ReadConsistency.Stale) Answer(caller, scan);
         else if (!lease.Serves) Refuse(caller, scan, ReadStatus.NotAlive);
-        else if (index.PointFor(log.Contiguous) is var point && point.IsReached(machine.Applied)) Answer(caller, scan);
+        else if (PointOf(scan) is var point && point.IsReached(machine.Applied)) Answer(caller, scan);
         else if (!waiting.TryAdd(caller, scan, point)) Refuse(caller, scan, ReadStatus.Busy);
     }
 
@@ -79,6 +79,9 @@ internal sealed class ReadService(
         index.RunWaiting();
         RefuseWaiting();
     }
+
+    private ReadPoint PointOf(ScanRequest scan) =>
+        scan.IsUnconfirmed && log.IsInSync ? new ReadPoint(log.Contiguous) : index.PointFor(log.Contiguous);
 
     // Null if the read waits.
     private ReadAnswer? TryAnswer(ICaller caller, ReadConsistency consistency, Read read, bool serves)

@@ -27,6 +27,7 @@ internal sealed class WatchService(
         var waitFor = request.From > 0 ? log.ExpectedAccessChange : log.Contiguous;
         if (machine.Queries.Check(request) is { } invalid) Refuse(caller, request, WatchStatus.Invalid, invalid);
         else if (!lease.Serves) Refuse(caller, request, WatchStatus.NotAlive);
+        else if (request.IsChecked) _watches.Begin(caller, request);
         else if (index.PointFor(waitFor) is var point && point.IsReached(machine.Applied))
             _watches.Begin(caller, request);
         else if (blocked.TryAdd(caller, request, point) is { } copy) _waiting[(caller, request.Id)] = copy;

@@ -95,38 +95,43 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         else if (number > 0 && Joins(number - 1)) Join(number - 1);
     }
 
-    /// <summary>The slots whose keys are at or above <paramref name="from"/>, ascending. The table must not change
-    /// meanwhile.
-    /// </summary>
-    public IEnumerable<int> Ascending(ReadOnlyMemory<byte> from)
+    /// <summary>The slots whose keys are at or above <paramref name="from"/> and below <paramref name="to"/>, which may
+    /// be null. No other key is read. The table must not change meanwhile.</summary>
+    public IEnumerable<int> Ascending(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to = null)
     {
-        var number = LeafOf(from.Span);
-        for (var at = IndexIn(_leaves[number], from.Span); number < _leaves.Count; number++, at = 0)
-            for (; at < _leaves[number].Count; at++)
-                yield return _leaves[number].Slots[at];
+        var ((number, at), (last, end)) = (PositionOf(from), PositionOf(to));
+        for (; number <= last; number++, at = 0)
+        {
+            var (slots, count) = (_leaves[number].Slots, number == last ? end : _leaves[number].Count);
+            for (; at < count; at++) yield return slots[at];
+        }
     }
 
-    /// <summary>The slots whose keys are below <paramref name="to"/>, or all if that is null, descending. The table
-    /// must not change meanwhile.</summary>
-    public IEnumerable<int> Descending(ReadOnlyMemory<byte>? to)
+    /// <summary>The same slots, descending.</summary>
+    public IEnumerable<int> Descending(ReadOnlyMemory<byte>? to, ReadOnlyMemory<byte> from = default)
     {
-        var number = to is { } key ? LeafOf(key.Span) : _leaves.Count - 1;
-        var at = to is { } below ? IndexIn(_leaves[number], below.Span) : _leaves[number].Count;
-        while (true)
+        var ((first, start), (last, end)) = (PositionOf(from), PositionOf(to));
+        for (var number = last; number >= first; number--)
         {
-            while (at > 0) yield return _leaves[number].Slots[--at];
-            if (--number < 0) yield break;
-            at = _leaves[number].Count;
+            var (slots, lowest) = (_leaves[number].Slots, number == first ? start : 0);
+            for (var at = number == last ? end : _leaves[number].Count; at > lowest;) yield return slots[--at];
         }
     }
 
     /// <summary>How many keys are below this one; all of them if it is null.</summary>
     public int CountBelow(ReadOnlyMemory<byte>? key)
     {
-        var number = key is { } below ? LeafOf(below.Span) : _leaves.Count;
-        var count = number < _leaves.Count ? IndexIn(_leaves[number], key!.Value.Span) : 0;
+        var (number, count) = PositionOf(key);
         for (var i = 0; i < number; i++) count += _leaves[i].Count;
         return count;
+    }
+
+    // Where the keys at or above this one begin; the end if it is null.
+    private (int Leaf, int At) PositionOf(ReadOnlyMemory<byte>? key)
+    {
+        if (key is not { Span: var bytes }) return (_leaves.Count - 1, _leaves[^1].Count);
+        var number = LeafOf(bytes);
+        return (number, IndexIn(_leaves[number], bytes));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -111,17 +111,29 @@ internal sealed class KeySpace
     public long HistoryBytes => History.Bytes + History.Stamps.Bytes + _keys.TombstoneBytes;
 
     /// <summary>A key at a point; null if it was absent.</summary>
-    public KeyRecord? Find(Key key, long point = Newest)
-    {
-        if (_keys.Find(key) is >= 0 and var slot) return At(slot, point);
-        return point < History.Last && _keys.FindTombstone(key) is >= 0 and var deleted ? At(deleted, point) : null;
-    }
+    public KeyRecord? Find(Key key, long point = Newest) =>
+        SlotOf(key, point) is >= 0 and var slot && TryRead(slot, point, out var record) ? record : null;
 
-    private KeyRecord? At(int slot, long point)
+    private int SlotOf(Key key, long point) =>
+        _keys.Find(key) is >= 0 and var slot ? slot : point < History.Last ? _keys.FindTombstone(key) : -1;
+
+    /// <summary>Reads the key or tombstone at a slot as of a point; false if the key was absent.</summary>
+    public bool TryRead(int slot, long point, out KeyRecord record)
     {
         var change = point >= History.Last ? 0 : History.FirstAfter(_keys.Change(slot), point);
-        return change != 0 ? History[change].Before : _keys.IsTombstone(slot) ? null : _keys.Record(slot);
+        if (change == 0 && !_keys.IsTombstone(slot))
+        {
+            record = _keys.Record(slot);
+            return true;
+        }
+
+        var before = change == 0 ? null : History[change].Before;
+        record = before.GetValueOrDefault();
+        return before is not null;
     }
+
+    /// <summary>The key or the tombstone at a slot.</summary>
+    public ReadOnlyMemory<byte> KeyAt(int slot) => _keys.IsTombstone(slot) ? _keys.TombstoneKey(slot) : _keys.Key(slot);
 
     /// <summary>The key's record after one of its changes; null if the change deleted it.</summary>
     public KeyRecord? After(long change, Key key)
@@ -134,28 +146,23 @@ internal sealed class KeySpace
     /// The keys of a range at a point, ascending or descending. The record is null for a key that was absent then.
     /// Nothing may change during the enumeration.
     /// </summary>
-    public IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(KeyRange range, bool reverse, long point)
-    {
-        if (point >= History.Last)
-        {
-            foreach (var slot in _keys.Within(range, reverse))
-            {
-                var record = _keys.Record(slot);
-                yield return (record.Key, record);
-            }
+    public IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(
+        KeyRange range, bool reverse, long point) => Slots(range, reverse, point)
+        .Select(slot => TryRead(slot, point, out var record) ? (record.Key, record) : (KeyAt(slot), (KeyRecord?)null));
 
-            yield break;
-        }
-
-        foreach (var (key, slot) in WithTombstones(range, reverse)) yield return (key, At(slot, point));
-    }
+    /// <summary>The slots of those keys, for <see cref="TryRead"/>.</summary>
+    public IEnumerable<int> Slots(KeyRange range, bool reverse, long point) =>
+        // The hash table finds one key several times faster than the order of keys does.
+        range.Single is { } key ? SlotOf(key, point) is >= 0 and var slot ? [slot] : []
+        : point >= History.Last || _keys.TombstoneCount == 0 ? _keys.Within(range, reverse)
+        : WithTombstones(range, reverse);
 
     /// <summary>The keys and tombstones of a range in ascending order, each with the number of its last change, which
     /// may be compacted. Nothing may change during the enumeration.</summary>
     public IEnumerable<(Key Key, long Change)> LastChanges(KeyRange range) =>
-        WithTombstones(range, reverse: false).Select(at => (new Key(at.Key), _keys.Change(at.Slot)));
+        WithTombstones(range, reverse: false).Select(slot => (new Key(KeyAt(slot)), _keys.Change(slot)));
 
-    private IEnumerable<(ReadOnlyMemory<byte> Key, int Slot)> WithTombstones(KeyRange range, bool reverse)
+    private IEnumerable<int> WithTombstones(KeyRange range, bool reverse)
     {
         using var keys = _keys.Within(range, reverse).GetEnumerator();
         using var deleted = _keys.TombstonesWithin(range, reverse).GetEnumerator();
@@ -164,9 +171,7 @@ internal sealed class KeySpace
         {
             var isKey = !hasDeleted
                 || hasKey && IsFirst(_keys.Key(keys.Current), _keys.TombstoneKey(deleted.Current), reverse);
-            yield return isKey
-                ? (_keys.Key(keys.Current), keys.Current)
-                : (_keys.TombstoneKey(deleted.Current), deleted.Current);
+            yield return isKey ? keys.Current : deleted.Current;
             if (isKey) hasKey = keys.MoveNext();
             else hasDeleted = deleted.MoveNext();
         }
@@ -181,9 +186,29 @@ internal sealed class KeySpace
     public long PassedWithin(KeyRange range) => _keys.CountWithin(range) + _keys.CountTombstonesWithin(range);
 
     /// <summary>How many keys a range has at a point.</summary>
-    public long Count(KeyRange range, long point) => point >= History.Last
-        ? _keys.CountWithin(range)
-        : Within(range, false, point).LongCount(k => k.Record is not null);
+    public long Count(KeyRange range, long point) =>
+        CountByIndex(range, point) ?? Within(range, false, point).LongCount(k => k.Record is not null);
+
+    /// <summary>The same from the number of current keys, and the creations and deletions since. Null if visiting the
+    /// keys is faster, if it would take more than a few milliseconds, or within a revision.</summary>
+    public long? CountByIndex(KeyRange range, long point)
+    {
+        const long maxChanges = 128 * 1024, changesPerKey = 4;
+        if (range.Single is not null) return null;
+        long count = _keys.CountWithin(range);
+        if (point >= History.Last) return count;
+        if (History.Last - point > Math.Min(maxChanges, changesPerKey * (count + _keys.CountTombstonesWithin(range)))
+            || point >= History.First && History.RevisionOf(point) == History.RevisionOf(point + 1))
+            return null;
+        for (var change = point + 1; change <= History.Last; change++)
+        {
+            var kind = History.KindOf(change);
+            if (kind is ChangeKind.Created or ChangeKind.Deleted && range.Contains(new Key(History.KeyOf(change))))
+                count += kind == ChangeKind.Created ? -1 : 1;
+        }
+
+        return count;
+    }
 
     /// <summary>
     /// R10: restores a key from a checkpoint; ascending order is fastest. Call <see cref="Restored"/> after the last

@@ -159,15 +159,8 @@ internal sealed class KeyTable
     /// <summary>The same for the tombstones.</summary>
     public IEnumerable<int> TombstonesWithin(KeyRange range, bool reverse) => Within(_tombstones, range, reverse);
 
-    private IEnumerable<int> Within(KeyOrder order, KeyRange range, bool reverse)
-    {
-        foreach (var slot in reverse ? order.Descending(range.To) : order.Ascending(range.From))
-        {
-            var key = order == _order ? Key(slot) : TombstoneKey(slot);
-            if (!(reverse ? range.IsAtOrAboveFrom(key.Span) : range.IsBelowTo(key.Span))) yield break;
-            yield return slot;
-        }
-    }
+    private static IEnumerable<int> Within(KeyOrder order, KeyRange range, bool reverse) =>
+        reverse ? order.Descending(range.To, range.From) : order.Ascending(range.From, range.To);
 
     /// <summary>Counts the keys in a range, at about the cost of visiting a few hundred keys.</summary>
     public int CountWithin(KeyRange range) => CountWithin(_order, range);

@@ -151,11 +151,7 @@ internal sealed class TransactionRun(
         _isUnbounded || (_looked += isRetry ? keys.PassedWithin(range) : keys.Keys.CountWithin(range)) <= MaxLookedAt;
 
     private static bool LooksAtAll(RangeQuery query) =>
-        query is not
-        {
-            Revision: 0, SortBy: SortTarget.Key, MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0,
-            MaxCreateRevision: 0,
-        };
+        query is not { Revision: 0, SortBy: SortTarget.Key, HasFilters: false };
 
     private IEnumerable<int> Run(Transaction transaction, Action<TransactionOutcome> done)
     {
@@ -241,8 +237,9 @@ internal sealed class TransactionRun(
 
     private IEnumerable<KeyRecord> Existing(KeyRange range, bool reverse, long? at = null)
     {
-        if (range.Single is { } key) return keys.Find(key, at ?? _point) is { } record ? [record] : [];
-        return keys.Within(range, reverse, at ?? _point).Where(k => k.Record is not null).Select(k => k.Record!.Value);
+        var point = at ?? _point;
+        foreach (var slot in keys.Slots(range, reverse, point))
+            if (keys.TryRead(slot, point, out var record)) yield return record;
     }
 
     private OperationOutcome Do(RangeQuery query)

@@ -33,15 +33,18 @@ internal static class ScanCodec
     internal static WireWriter Encode(ScanReply reply)
     {
         var size = 256 + reply.Next.Length + HistoryCodec.SizeOf(reply.History);
-        foreach (var item in reply.Items) size += item.Key.Length + item.Version.Value.Length + 64;
+        size += 64 * reply.Items.Count + (int)reply.ItemBytes();
         var writer = new WireWriter(size);
         writer.Int(1, reply.Id);
         writer.Int(2, (long)reply.Status);
-        foreach (var item in reply.Items)
+        foreach (ref readonly var item in reply.Items.Items())
         {
             var mark = writer.Begin(3);
             writer.Bytes(1, item.Key.Bytes.Span);
-            WritesCodec.Write(writer, 2, item.Version);
+            var version = writer.Begin(2);
+            writer.Bytes(1, item.Value.Span);
+            writer.Int(2, item.Uid);
+            writer.End(version);
             var numbers = writer.Begin(3);
             writer.Int(1, item.Numbers.CreateRevision);
             writer.Int(2, item.Numbers.ModRevision);

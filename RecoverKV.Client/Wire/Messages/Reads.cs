@@ -78,7 +78,12 @@ internal sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterVie
 internal sealed record ScanRequest(
     long Id, ReadConsistency Consistency, ReadOnlyMemory<byte> Cursor, int MaxItems, Guid Cluster = default,
     KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null,
-    HistoryQuery? History = null) : IClientMessage;
+    HistoryQuery? History = null) : IClientMessage
+{
+    /// <summary>Whether an in-sync replica only waits for the writes on its disk. It is not encoded, so only a front
+    /// can set it.</summary>
+    internal bool IsUnconfirmed { get; init; }
+}
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Id">The id of the request.</param>
@@ -99,4 +104,13 @@ internal sealed record ScanRequest(
 internal sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
     string? Text = null, long Uid = 0, long Revision = 0, long Count = 0, AccessError Error = AccessError.None,
-    HistoryPage? History = null) : IClientMessage, IReply;
+    HistoryPage? History = null) : IClientMessage, IReply
+{
+    /// <summary>The size of its keys and values.</summary>
+    internal long ItemBytes()
+    {
+        var bytes = 0L;
+        foreach (ref readonly var item in Items.Items()) bytes += item.Key.Length + item.Value.Length;
+        return bytes;
+    }
+}

@@ -11,7 +11,12 @@ namespace RecoverKV.Client.Contracts;
 /// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
 internal sealed record WatchRequest(
     long Id, KeyRange Range, long From = 0, bool Previous = false, bool WithoutPuts = false,
-    bool WithoutDeletes = false, Guid Cluster = default) : IClientMessage;
+    bool WithoutDeletes = false, Guid Cluster = default) : IClientMessage
+{
+    /// <summary>Whether it follows a read of its range on the same replica, and so waits for nothing more. It is
+    /// not encoded, so only a front can set it.</summary>
+    internal bool IsChecked { get; init; }
+}
 
 /// <summary>Ends a watch. Changes that are on their way may still come.</summary>
 internal sealed record CancelWatch(long Id) : IClientMessage;

@@ -65,14 +65,14 @@ internal sealed class GetRange
                 JsonOutput.Write(output, json =>
                 {
                     if (keys) json.WriteBytes("key", item.Key.Bytes, form);
-                    if (values) json.WriteBytes("value", item.Version.Value, form);
+                    if (values) json.WriteBytes("value", item.Value, form);
                     if (keys && values && item.Numbers.Lease != 0) json.WriteNumber("lease", item.Numbers.Lease);
                 });
                 return null;
             }
 
             if (keys) WriteLine(item.Key.Bytes.Span, output);
-            if (values) WriteLine(item.Version.Value.Span, output);
+            if (values) WriteLine(item.Value.Span, output);
             return null;
         }
 

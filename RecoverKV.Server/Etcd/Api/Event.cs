@@ -7,8 +7,6 @@ internal sealed partial class Event
 {
     public bool IsShared { get; init; }
 
-    public int Size => field > 0 ? field : field = CalculateSize();
-
     public ByteString Binary => field ??= this.ToByteString();
 
     /// <summary>Its text in the JSON gateway, once that has sent it.</summary>

@@ -68,9 +68,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
         if (request.Query is { CountOnly: true }) return await PageAsync(request, cancellation);
         var most = Response.ReservePage(request.Range.Single is null ? request.MaxItems : 1);
         var page = await PageAsync(request with { MaxItems = most }, cancellation);
-        var bytes = 0L;
-        foreach (var item in page.Items.Items()) bytes += item.Key.Length + item.Version.Value.Length;
-        Response.Add(page.Items.Count, bytes);
+        Response.Add(page.Items.Count, page.ItemBytes());
         return page;
     }
 
@@ -82,6 +80,21 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     public async Task<long> RevisionAsync(
         KeyRange range, ReadConsistency consistency, CancellationToken cancellation) =>
         (await PageAsync(new ScanRequest(0, consistency, default, 1, Range: range), cancellation)).Revision;
+
+    /// <summary>The revision after which a watch of a range begins. Beginning too early loses no event, so a node that
+    /// serves asks the others whether it is still in-sync only before it refuses the watch.</summary>
+    public async Task<long> WatchedRevisionAsync(KeyRange range, CancellationToken cancellation)
+    {
+        var request = new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: range);
+        try
+        {
+            return (await PageAsync(request with { IsUnconfirmed = true }, cancellation)).Revision;
+        }
+        catch (RpcException e) when (e.Is(EtcdErrors.PermissionDenied))
+        {
+            return (await PageAsync(request, cancellation)).Revision;
+        }
+    }
 
     /// <summary>Fails unless the caller may read these ranges, which its own requests may not have touched.</summary>
     public async Task CheckReadsAsync(IEnumerable<KeyRange> ranges, CancellationToken cancellation)

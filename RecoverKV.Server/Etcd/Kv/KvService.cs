@@ -17,17 +17,19 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         if (query.Revision == 0)
         {
-            var (outcome, revision) = await OnCurrentAsync(() => ReadAsync(consistency));
-            return Responses.Range(backend.Header(revision), outcome);
+            var found = await OnCurrentAsync(() => ReadAsync(consistency));
+            return Response(found, found.Revision);
         }
 
         // The header of a read in the past has the current revision.
         var current = await caller.RevisionAsync(query.Range, consistency, cancellation);
         if (query.Revision > current) throw EtcdErrors.Future;
-        var (past, _) = await ReadAsync(ReadConsistency.Stale);
-        return Responses.Range(backend.Header(current), past);
+        return Response(await ReadAsync(ReadConsistency.Stale), current);
 
-        Task<(OperationOutcome, long)> ReadAsync(ReadConsistency level) =>
+        Api.RangeResponse Response(FoundRange found, long revision) =>
+            new() { Header = backend.Header(revision), Keys = found.Keys, Count = found.Count, More = found.More };
+
+        Task<FoundRange> ReadAsync(ReadConsistency level) =>
             caller.Response.CollectAsync(() => reader.ReadAsync(caller, query, level, cancellation), cancellation);
     }
 
@@ -38,7 +40,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         var query = Requests.Query(request);
         if (query is not { SortBy: SortTarget.Key, Descending: false })
             throw EtcdErrors.Other(StatusCode.Unimplemented, "RangeStream does not support custom sort orders");
-        if (query is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
+        if (query.HasFilters)
             throw EtcdErrors.Other(StatusCode.Unimplemented, "RangeStream does not support revision filters");
         var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         var current = await caller.RevisionAsync(query.Range, consistency, cancellation);

@@ -2,71 +2,63 @@ using System.Runtime.CompilerServices;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Etcd.Kv;
 
 namespace RecoverKV.Server.Etcd;
+
+/// <summary>What a query has read at a revision.</summary>
+internal readonly record struct FoundRange(KeyList Keys, long Count, bool More, long Revision)
+{
+    public OperationOutcome ToOutcome() => new([.. Keys.Items], Count, More);
+}
 
 /// <summary>Reads ranges of any size from this node at one revision. It reads page by page, so the replica serves other
 /// requests in between. Thread-safe.</summary>
 internal sealed class RangeReader
 {
-    private const int PageItems = 4096, StreamedItems = 256;
+    private const int PageItems = KeyList.PageItems, StreamedItems = 256;
 
     private readonly CountCache _counts = new();
-
-    /// <summary>Sorts, limits and strips keys that are in key order and have passed the query's filters.</summary>
-    private static OperationOutcome Finish(RangeQuery query, List<KeyValue> items, long count)
-    {
-        if (query.CountOnly) return new OperationOutcome([], count);
-        var sorted = query.SortBy != SortTarget.Key
-            ? query.Sorted(
-                items, static item => item.Value,
-                static item => new KeyNumbers(item.CreateRevision, item.ModRevision, item.Version, item.Lease))
-            : query.Descending ? Enumerable.Reverse(items) : items;
-        var more = query.Limit > 0 && items.Count > query.Limit;
-        if (more) sorted = sorted.Take((int)query.Limit);
-        return new OperationOutcome(
-            [.. query.KeysOnly ? sorted.Select(static item => item with { Value = default }) : sorted], count, more);
-    }
 
     /// <summary>
     /// Runs a query as etcd does: the count is that of the whole range, whatever the limit and the filters say.
     /// </summary>
-    /// <returns>The outcome, and the revision that was read.</returns>
-    public async Task<(OperationOutcome Outcome, long Revision)> ReadAsync(
+    public async Task<FoundRange> ReadAsync(
         Caller caller, RangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
     {
+        var keys = new KeyList();
         if (query.CountOnly)
         {
             var (all, at) = await CountAsync(caller, query, consistency, cancellation);
-            return (new OperationOutcome([], all), at);
+            return new FoundRange(keys, all, More: false, at);
         }
 
         // One key beyond the limit shows whether there are more. Sorting by anything but the key needs all of them.
         var isByKey = query.SortBy == SortTarget.Key;
-        var wanted = isByKey && query.Limit is > 0 and < long.MaxValue ? query.Limit + 1 : long.MaxValue;
+        var limit = query.Limit is > 0 and < int.MaxValue ? (int)query.Limit : int.MaxValue;
+        var kept = isByKey ? limit : int.MaxValue;
         var request = Request(query, consistency) with { Reverse = isByKey && query.Descending };
-        var (items, before) = (new List<KeyValue>(), caller.Response.Size);
-        long revision;
+        var before = caller.Response.Size;
+        long revision, read = 0;
         do
         {
-            var most = (int)Math.Min(wanted - items.Count, PageItems);
+            var most = (int)Math.Min(kept + 1L - read, PageItems);
             var page = await caller.ScanAsync(request with { MaxItems = most }, cancellation);
-            foreach (var item in page.Items) items.Add(ItemOf(item));
-            (revision, request) = (page.Revision, Next(request, page));
+            keys.AddRange(page.Items.Items()[..Math.Min(page.Items.Count, kept - keys.Count)]);
+            (revision, request, read) = (page.Revision, Next(request, page), read + page.Items.Count);
         }
-        while (!request.Cursor.IsEmpty && items.Count < wanted);
+        while (!request.Cursor.IsEmpty && read <= kept);
 
-        var hasAll = request.Cursor.IsEmpty
-            && query is { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
-        var count = hasAll ? items.Count
+        var count = request.Cursor.IsEmpty && !query.HasFilters ? read
             : query.Changes > 0 ? (await CountAsync(caller, query, ReadConsistency.Stale, cancellation)).Count
             : await CountAtAsync(caller, query.Range, revision, cancellation);
-        if (request.Reverse) items.Reverse();
-        var outcome = Finish(query, items, count);
-        if (isByKey) return (outcome, revision);
-        caller.Response.Size = before;
-        caller.Response.Add(outcome.Items.Count, outcome.Items.Sum(item => (long)item.Key.Length + item.Value.Length));
-        return (outcome, revision);
+        if (!isByKey)
+        {
+            (keys, caller.Response.Size) = (keys.Sorted(query, limit), before);
+            caller.Response.Add(keys.Count, keys.Size);
+        }
+
+        return new FoundRange(keys, count, read > limit, revision);
     }
 
     /// <summary>Passes on each page of a query in key order, at a revision that this node has, before it reads the
@@ -74,13 +66,14 @@ internal sealed class RangeReader
     public async Task<OperationOutcome> StreamAsync(
         Caller caller, RangeQuery query, Func<KeyValue[], Task> send, CancellationToken cancellation)
     {
-        if (query.CountOnly) return (await ReadAsync(caller, query, ReadConsistency.Stale, cancellation)).Outcome;
+        if (query.CountOnly)
+            return (await ReadAsync(caller, query, ReadConsistency.Stale, cancellation)).ToOutcome();
         var (request, limit) = (Request(query, ReadConsistency.Stale), query.Limit > 0 ? query.Limit : long.MaxValue);
         for (long read = 0; ;)
         {
             var most = (int)Math.Min(limit - read, StreamedItems);
             var page = await PassingPageAsync(caller, request with { MaxItems = most }, cancellation);
-            KeyValue[] items = [.. page.Items.Select(ItemOf)];
+            KeyValue[] items = [.. page.Items.Select(item => item.ToKeyValue())];
             (read, request) = (read + items.Length, Next(request, page));
             if (request.Cursor.IsEmpty) return new OperationOutcome(items, read);
             if (read == limit)
@@ -94,7 +87,7 @@ internal sealed class RangeReader
     }
 
     /// <summary>The keys of a range at a revision that this node has, in key order and page by page.</summary>
-    public static async IAsyncEnumerable<KeyValue> ScanAsync(
+    public static async IAsyncEnumerable<IReadOnlyList<ScanItem>> PagesAsync(
         Caller caller, KeyRange range, long revision,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -102,7 +95,7 @@ internal sealed class RangeReader
         do
         {
             var page = await PassingPageAsync(caller, request, cancellation);
-            foreach (var item in page.Items) yield return ItemOf(item);
+            yield return page.Items;
             request = Next(request, page);
         }
         while (!request.Cursor.IsEmpty);
@@ -131,10 +124,6 @@ internal sealed class RangeReader
             Consistency = ReadConsistency.Stale,
             Query = request.Query! with { Revision = page.Revision },
         };
-
-    private static KeyValue ItemOf(ScanItem item) => new(
-        item.Key, item.Version.Value, item.Numbers.CreateRevision, item.Numbers.ModRevision, item.Numbers.Version,
-        item.Numbers.Lease, item.Version.Uid);
 
     // Each page of a client's list asks for the number of remaining keys. Counting them all again would make the list
     // quadratic, so only the keys since an earlier page are counted.

@@ -8,8 +8,6 @@ namespace RecoverKV.Server.Etcd;
 /// </summary>
 internal static class Responses
 {
-    private const int MaxEncodedBytes = 256 * 1024;
-
     public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
     public static Api.KeyValue KeyValue(KeyValue item) => new()
@@ -20,38 +18,6 @@ internal static class Responses
         ModRevision = item.ModRevision,
         Version = item.Version,
         Lease = item.Lease,
-    };
-
-    public static Api.Event Event(WatchChange change) =>
-        change.Shared is { } shared ? (Api.Event)(shared.Etcd ??= NewEvent(change)) : NewEvent(change);
-
-    /// <summary>Whether its events keep their encodings for other watches. A large revision is sent in pieces, and must
-    /// not be copied as a whole.</summary>
-    public static bool SharesEvents(Api.WatchResponse response) =>
-        response.Events.Any(one => one.IsShared) && response.Events.Sum(one => (long)one.Size) <= MaxEncodedBytes;
-
-    /// <summary>A message with the same binary format, which reuses that of shared events.</summary>
-    public static IMessage Encoded(Api.WatchResponse response)
-    {
-        if (!SharesEvents(response)) return response;
-        var events = response.Events;
-        var encoded = new Api.EncodedEvents
-        {
-            Header = response.Header,
-            WatchId = response.WatchId,
-            Fragment = response.Fragment,
-            Events = { Capacity = events.Count },
-        };
-        for (var i = 0; i < events.Count; i++) encoded.Events.Add(events[i].Binary);
-        return encoded;
-    }
-
-    private static Api.Event NewEvent(WatchChange change) => new()
-    {
-        IsShared = change.Shared is not null,
-        Type = change.Item.Version == 0 ? Api.Event.Types.EventType.Delete : Api.Event.Types.EventType.Put,
-        Kv = KeyValue(change.Item),
-        PrevKv = change.Previous is { } previous ? KeyValue(previous) : null,
     };
 
     public static Api.RangeResponse Range(Api.ResponseHeader header, OperationOutcome outcome) =>

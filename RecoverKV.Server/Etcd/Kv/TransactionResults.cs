@@ -69,6 +69,6 @@ internal sealed class TransactionResults(
     private async Task<OperationOutcome> ReadAsync(RangeQuery query)
     {
         if (query.Revision == 0) query = query with { Revision = revision, Changes = _changes };
-        return (await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation)).Outcome;
+        return (await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation)).ToOutcome();
     }
 }

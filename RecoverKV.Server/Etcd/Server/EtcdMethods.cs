@@ -23,10 +23,7 @@ internal sealed class EtcdMethods
         _all.Add(EtcdMethod.Stream(
             $"{Core}.Watch/Watch", ["watch"], Requests, admission, async (caller, call, end) =>
             {
-                using var session = new WatchSession(
-                    backend, caller,
-                    response => call.BufferAsync(call is GrpcCall ? Responses.Encoded(response) : response),
-                    call.SendBufferedAsync);
+                using var session = new WatchSession(backend, caller, call.BufferAsync, call.SendBufferedAsync);
                 await session.RunAsync(call.ReadAllAsync<Api.WatchRequest>(end), end);
             }));
         AddLeases(leases, backend.Budget);

@@ -43,19 +43,21 @@ internal static class GatewayJson
     private static IEnumerable<string> Append(StringBuilder text, IMessage message)
     {
         var separator = "";
-        var sharesEvents = message is Api.WatchResponse response && Responses.SharesEvents(response);
+        var list = (message as IListMessage)?.List;
         text.Append('{');
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
-            var content = field.Accessor.GetValue(message);
+            var content = list is { Count: > 0 } && list.Field == field.FieldNumber
+                ? list.Messages
+                : field.Accessor.GetValue(message);
             if (IsDefault(content)) continue;
             text.Append(separator).Append('"').Append(field.Name).Append(field.IsRepeated ? "\":[" : "\":");
             separator = "";
-            foreach (var value in content as IList ?? new[] { content })
+            foreach (var value in field.IsRepeated ? (IEnumerable)content : new[] { content })
             {
                 text.Append(separator);
                 separator = ",";
-                if (sharesEvents && value is Api.Event { IsShared: true } shared)
+                if (value is Api.Event { IsShared: true } shared)
                     text.Append(shared.Json ??= string.Concat(Of(shared)));
                 else if (value is IMessage inner) foreach (var piece in Append(text, inner)) yield return piece;
                 else if (value is ByteString bytes) foreach (var piece in Append(text, bytes)) yield return piece;

@@ -115,7 +115,7 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
     private Task WriteAsync(IMessage response, string before, string after)
     {
         if (!Http.Response.HasStarted) Http.Response.ContentType = "application/json";
-        var (size, pieces) = (response.CalculateSize(), GatewayJson.Of(response, before, after));
+        var (size, pieces) = (Pieces.SizeOf(response), GatewayJson.Of(response, before, after));
         if (size > CallBudget.Small) return SendLargeAsync(response, size, Pieces.Utf8(pieces));
         Encoding.UTF8.GetBytes(string.Concat(pieces), Http.Response.BodyWriter);
         return FlushAsync(TimeSpan.MaxValue);

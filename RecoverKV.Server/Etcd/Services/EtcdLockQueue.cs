@@ -20,9 +20,9 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
     {
         // Only one contender is kept while the call waits.
         using var memory = caller.Response;
-        var (found, revision) = await memory.CollectAsync(
+        var found = await memory.CollectAsync(
             () => reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation), cancellation);
-        return (found.Items, revision);
+        return ([.. found.Keys.Items], found.Revision);
     }
 
     protected override async IAsyncEnumerable<WatchEvent> WatchAsync(
@@ -39,20 +39,18 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
         {
             for (var i = 0; i < events.Count; i++)
             {
-                var kv = events[i].Kv;
-                var item = new KeyValue(
-                    kv.Key.ToByteArray(), kv.Value.Memory, kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease, 0);
-                var isLast = i == events.Count - 1 || events[i + 1].Kv.ModRevision > kv.ModRevision;
+                var kv = events[i].Item with { Key = events[i].Item.Key.Detach(), Uid = 0 };
+                var isLast = i == events.Count - 1 || events[i + 1].Item.ModRevision > kv.ModRevision;
                 yield return new(
-                    kv.Version == 0 ? WatchEventKind.Delete : WatchEventKind.Put, item, null, kv.ModRevision, isLast);
+                    kv.Version == 0 ? WatchEventKind.Delete : WatchEventKind.Put, kv, null, kv.ModRevision, isLast);
             }
 
-            create.StartRevision = events[^1].Kv.ModRevision + 1;
+            create.StartRevision = events[^1].Item.ModRevision + 1;
         }
     }
 
     // Whole revisions; none if the watch is refused, or the history no longer reaches back that far.
-    private async Task<IReadOnlyList<Api.Event>> NextEventsAsync(
+    private async Task<IReadOnlyList<WatchChange>> NextEventsAsync(
         Api.WatchCreateRequest create, CancellationToken cancellation)
     {
         for (long? cutOffAt = null; ;)
@@ -73,14 +71,14 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
         }
     }
 
-    private async Task<IReadOnlyList<Api.Event>> FirstEventsAsync(
+    private async Task<IReadOnlyList<WatchChange>> FirstEventsAsync(
         Api.WatchCreateRequest create, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Api.WatchResponse? last = null;
         using var session = new WatchSession(backend, caller, response =>
         {
-            if (last is not null || response is { Canceled: false, Events.Count: 0 }) return Task.CompletedTask;
+            if (last is not null || response is { Canceled: false, Changes: null }) return Task.CompletedTask;
             last = response;
             return end.CancelAsync();
         });
@@ -95,7 +93,7 @@ internal sealed class EtcdLockQueue(Backend backend, RangeReader reader, Caller 
 
         // After a refusal the caller reads again, and fails with the reason. The pause is for a node without space.
         if (last!.CancelReason.Length > 0) await Task.Delay(5 * Backend.RetryPause, cancellation);
-        return last.Events;
+        return last.Changes?.Changes ?? [];
 
         async IAsyncEnumerable<Api.WatchRequest> RequestsAsync()
         {

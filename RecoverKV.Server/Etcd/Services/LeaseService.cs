@@ -97,17 +97,20 @@ internal sealed class LeaseService(Backend backend)
         var (node, keys) = (caller.AsNode, new List<Key>());
         (lease, caller.Response.Size) = (lease with { Keys = keys }, default);
         var revision = await node.RevisionAsync(ReadConsistency.Linearizable, cancellation);
-        await foreach (var item in RangeReader.ScanAsync(node, KeyRange.All, revision, cancellation))
+        await foreach (var page in RangeReader.PagesAsync(node, KeyRange.All, revision, cancellation))
         {
-            if (item.Lease != id) continue;
-            caller.Response.Add(1, item.Key.Length);
-            keys.Add(item.Key);
+            foreach (var item in page.Where(item => item.Numbers.Lease == id))
+            {
+                caller.Response.Add(1, item.Key.Length);
+                keys.Add(item.Key);
+            }
         }
 
         await caller.CheckReadsAsync(keys.Select(KeyRange.Only), cancellation);
         return lease;
     }
 
+    // As in etcd, it has the revision of this node.
     private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
-        backend.Header(await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation));
+        backend.Header(await backend.Itself.RevisionAsync(ReadConsistency.Stale, cancellation));
 }

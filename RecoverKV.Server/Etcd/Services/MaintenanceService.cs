@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using Grpc.Core;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Requests;
@@ -78,8 +79,8 @@ internal sealed class MaintenanceService(Backend backend)
         var current = await caller.RevisionAsync(ReadConsistency.Stale, cancellation);
         var revision = request.Revision > 0 ? request.Revision : current;
         var hash = new Crc32();
-        await foreach (var item in RangeReader.ScanAsync(caller, KeyRange.All, revision, cancellation))
-            Append(hash, item);
+        await foreach (var page in RangeReader.PagesAsync(caller, KeyRange.All, revision, cancellation))
+            foreach (var item in page.Items()) Append(hash, item);
         return new Api.HashKVResponse
         {
             Header = backend.Header(current),
@@ -89,15 +90,11 @@ internal sealed class MaintenanceService(Backend backend)
         };
     }
 
-    private static void Append(Crc32 hash, KeyValue item)
+    private static void Append(Crc32 hash, in ScanItem item)
     {
-        Span<byte> number = stackalloc byte[sizeof(long)];
-        foreach (var value in (ReadOnlySpan<long>)[item.Key.Length, item.Value.Length, item.ModRevision, item.Lease])
-        {
-            BinaryPrimitives.WriteInt64LittleEndian(number, value);
-            hash.Append(number);
-        }
-
+        Span<long> numbers = [item.Key.Length, item.Value.Length, item.Numbers.ModRevision, item.Numbers.Lease];
+        if (!BitConverter.IsLittleEndian) BinaryPrimitives.ReverseEndianness(numbers, numbers);
+        hash.Append(MemoryMarshal.AsBytes(numbers));
         hash.Append(item.Key.Bytes.Span);
         hash.Append(item.Value.Span);
     }

@@ -18,7 +18,8 @@ internal sealed class MemberService(Backend backend)
         Caller caller, Api.MemberListRequest request, CancellationToken cancellation)
     {
         var view = request.Linearizable ? await CurrentAsync(cancellation) : await LocalAsync(cancellation);
-        return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(view) } };
+        var revision = (await backend.RecentStatusAsync(cancellation)).Revision;
+        return new() { Header = backend.Header(revision), Members = { await MembersAsync(view) } };
     }
 
     /// <summary>Reserves an address for the node that joins from it. That node is a learner at first, whatever the
@@ -116,7 +117,8 @@ internal sealed class MemberService(Backend backend)
         var end = Environment.TickCount64 + (long)Backend.ReadTimeout.TotalMilliseconds;
         while (backend.View is null && Environment.TickCount64 < end)
             await Task.Delay(Backend.RetryPause, cancellation);
-        var status = await backend.StatusAsync(cancellation);
+        var status = await backend.RecentStatusAsync(cancellation);
+        if (status.Figures is { Standing: NodeStanding.Waiting }) status = await backend.StatusAsync(cancellation);
         return backend.View is { } view && status.Figures is not { Standing: NodeStanding.Waiting }
             ? view
             : throw backend.Unavailable;

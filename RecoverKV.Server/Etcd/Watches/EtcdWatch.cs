@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Etcd.Watches;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
@@ -13,7 +14,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
 {
     private const int FragmentBytes = 2 * 1024 * 1024;
 
-    // A response of this size is encoded in one step. The rest is for its header and its events' tags.
+    // A response of this size is encoded in one step. The rest is for its header.
     private const int ResponseBytes = CallBudget.Small - 1024;
 
     // The changes of a revision that has not arrived completely.
@@ -59,13 +60,18 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     public long ActiveAt { get; private set; } = Environment.TickCount64;
 
     /// <summary>The request for a native watch that continues after <see cref="Complete"/>.</summary>
-    public WatchRequest Start(long nativeId)
+    /// <param name="nativeId">Its id.</param>
+    /// <param name="isChecked">See <see cref="WatchRequest.IsChecked"/>.</param>
+    public WatchRequest Start(long nativeId, bool isChecked)
     {
         _partial.Clear();
         (NativeId, IsRunning) = (nativeId, false);
         return new WatchRequest(
             nativeId, Range, Complete + 1, Request.PrevKv, _withoutPuts && !Request.PrevKv,
-            Request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Nodelete));
+            Request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Nodelete))
+        {
+            IsChecked = isChecked,
+        };
     }
 
     /// <summary>The native watch has ended.</summary>
@@ -73,24 +79,24 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
 
     /// <summary>Takes a native response, and returns the events of the revisions that are now complete. Clients resume
     /// after the last revision that they have seen, so a revision is never returned in parts.</summary>
-    public List<Api.Event> Take(WatchAnswer answer)
+    public List<WatchChange> Take(WatchAnswer answer)
     {
         IsRunning = true;
         Complete = Math.Max(Complete, answer.Revision);
         _partial.AddRange(answer.Changes);
-        var events = new List<Api.Event>(_partial.Count);
+        var events = new List<WatchChange>(_partial.Count);
         var count = 0;
         for (; count < _partial.Count && _partial[count].Item.ModRevision <= Complete; count++)
         {
             if (!_withoutPuts || _partial[count].Item.Version == 0)
-                events.Add(Responses.Event(WithPreviousRevision(_partial[count])));
+                events.Add(WithPreviousRevision(_partial[count]));
         }
 
         _partial.RemoveRange(0, count);
         // An idle watch must not keep the array of its largest response.
         if (_partial.Count == 0) _partial.Capacity = 0;
         if (events.Count > 0)
-            (IsIdle, ActiveAt, _lastEvent) = (false, Environment.TickCount64, events[^1].Kv.ModRevision);
+            (IsIdle, ActiveAt, _lastEvent) = (false, Environment.TickCount64, events[^1].Item.ModRevision);
         return events;
     }
 
@@ -99,18 +105,18 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     /// <param name="events">The events.</param>
     /// <param name="sent">How many of them are in responses.</param>
     /// <param name="revision">The revision for the header.</param>
-    public Api.WatchResponse NextResponse(List<Api.Event> events, ref int sent, out long revision)
+    public Api.WatchResponse NextResponse(List<WatchChange> events, ref int sent, out long revision)
     {
-        var response = new Api.WatchResponse { WatchId = Id };
+        var list = new EventList();
+        var response = new Api.WatchResponse { WatchId = Id, Changes = list };
         revision = Complete;
-        for (var bytes = 0L; sent < events.Count; response.Events.Add(events[sent++]))
+        for (list.Add(events[sent++]); sent < events.Count; list.Add(events[sent++]))
         {
-            var next = events[sent];
-            bytes += next.Size + 4;
-            if (response.Events is not [.., var last]) continue;
-            var continues = last.Kv.ModRevision == next.Kv.ModRevision;
+            var (last, next) = (events[sent - 1].Item, events[sent]);
+            var bytes = (long)list.Size + EventList.SizeOf(next);
+            var continues = last.ModRevision == next.Item.ModRevision;
             if (continues ? !Request.Fragment || bytes <= FragmentBytes : bytes <= ResponseBytes) continue;
-            (response.Fragment, revision) = (continues, last.Kv.ModRevision);
+            (response.Fragment, revision) = (continues, last.ModRevision);
             break;
         }
 

@@ -10,10 +10,10 @@ using RecoverKV.Server.Web;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>
-/// One stream of etcd's Watch service, over a connection of its own to this node's gateway. A single loop handles the
-/// client's requests and the replica's events, which gives the responses the order that clients rely on.
+/// One stream of etcd's Watch service, over a connection of its own to this node's gateway. The client's requests
+/// and the replica's events are handled in turn, which gives the responses the order that clients rely on.
 /// </summary>
-/// <remarks>While the client does not read, the loop waits and the replica stops sending. The backlog stays in the key
+/// <remarks>While the client does not read, both wait and the replica stops sending. The backlog stays in the key
 /// history, and the watch is canceled if that is compacted first.</remarks>
 /// <param name="backend">The cluster.</param>
 /// <param name="caller">The client.</param>
@@ -31,7 +31,7 @@ internal sealed class WatchSession(
     private readonly Reservation _partial = new(backend.Budget.Responses);
     private readonly Lock _gate = new();
     private readonly Channel<object> _inbox = Channel.CreateUnbounded<object>(new() { SingleReader = true });
-    private readonly SemaphoreSlim _requestHandled = new(0);
+    private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<long, EtcdWatch> _watches = [];
     private readonly Dictionary<long, EtcdWatch> _byNativeId = [];
     private readonly HashSet<EtcdWatch> _interrupted = [];
@@ -47,10 +47,11 @@ internal sealed class WatchSession(
     private long _notifyAt = Environment.TickCount64 + NotifyMilliseconds;
     private long? _interruptedAt;
     private Task? _resumption;
-    private bool _wantsProgress;
+    private bool _isProgressPosted, _wantsProgress;
 
-    private enum Timer
+    private enum Signal
     {
+        Progress,
         Retry,
         Tick,
     }
@@ -64,35 +65,36 @@ internal sealed class WatchSession(
         _node = backend.Node ?? throw Elsewhere();
         var reading = ReadAsync(requests, end.Token);
         var second = TimeSpan.FromSeconds(1);
-        await using var ticks = new System.Threading.Timer(
-            _ => Post(Timer.Tick), null, second, Timeout.InfiniteTimeSpan);
+        await using var ticks = new Timer(
+            _ => Post(Signal.Tick), null, second, Timeout.InfiniteTimeSpan);
         try
         {
             await foreach (var message in _inbox.Reader.ReadAllAsync(cancellation))
             {
-                await HandleAsync(message, cancellation);
-                if (flush is not null) await flush();
-                if (message is Timer.Tick) ticks.Change(second, Timeout.InfiniteTimeSpan);
+                await HandleInTurnAsync(message, cancellation);
+                if (message is Signal.Tick) ticks.Change(second, Timeout.InfiniteTimeSpan);
             }
         }
         catch (Exception e) when (e is OperationCanceledException
             or RpcException { StatusCode: StatusCode.Unavailable })
         {
+            await end.CancelAsync();
+            await reading;
             await NotifyQuietAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
         finally
         {
-            _connection?.Close();
             await end.CancelAsync();
             await reading;
+            _connection?.Close();
         }
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _requestHandled.Dispose();
+        _turn.Dispose();
         foreach (var watch in _watches.Values) caller.Share?.RemoveWatch(watch.Range, BytesPerWatch);
         _memory.Dispose();
         _partial.Dispose();
@@ -159,14 +161,25 @@ internal sealed class WatchSession(
         try
         {
             await foreach (var request in requests.WithCancellation(cancellation))
-            {
-                Post(request);
-                await _requestHandled.WaitAsync(cancellation);
-            }
+                await HandleInTurnAsync(request, cancellation);
         }
         catch (Exception e)
         {
             _inbox.Writer.TryComplete(e);
+        }
+    }
+
+    private async Task HandleInTurnAsync(object message, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            await HandleAsync(message, cancellation);
+            if (flush is not null) await flush();
+        }
+        finally
+        {
+            _turn.Release();
         }
     }
 
@@ -179,7 +192,6 @@ internal sealed class WatchSession(
                 else if (request.CancelRequest is { } cancel && _watches.TryGetValue(cancel.WatchId, out var watch))
                     await CancelAsync(watch, compactRevision: 0);
                 else if (request.ProgressRequest is not null && _watches.Count > 0) RequestProgress();
-                _requestHandled.Release();
                 break;
             case (WatchReplies replies, long size):
                 foreach (var answer in replies.Answers) await HandleAsync(answer);
@@ -187,11 +199,15 @@ internal sealed class WatchSession(
                 CountQueued(-size);
                 if (wasFull && TakesEvents()) _connection!.Send(new WatchesResumed());
                 break;
-            case Timer.Retry:
-                foreach (var interrupted in _interrupted) Start(interrupted);
+            case Signal.Progress:
+                (_isProgressPosted, _wantsProgress) = (false, true);
+                _connection!.Send(new WatchProgressRequest());
+                break;
+            case Signal.Retry:
+                foreach (var interrupted in _interrupted) Start(interrupted, isChecked: false);
                 _interrupted.Clear();
                 break;
-            case Timer.Tick:
+            case Signal.Tick:
                 if (_node!.Completion.IsCompleted) throw Elsewhere();
                 await NotifyIdleAsync();
                 break;
@@ -230,7 +246,7 @@ internal sealed class WatchSession(
             id, request, range, request.StartRevision > 0 ? request.StartRevision : _revision + 1);
         _watches.Add(id, watch);
         _watchBytes += BytesPerWatch + range.Bytes;
-        Start(watch);
+        Start(watch, isChecked: true);
         await SendAsync(new() { WatchId = id, Created = true });
     }
 
@@ -240,7 +256,7 @@ internal sealed class WatchSession(
     {
         try
         {
-            var revision = await caller.RevisionAsync(range, ReadConsistency.Linearizable, cancellation);
+            var revision = await caller.WatchedRevisionAsync(range, cancellation);
             _revision = Math.Max(_revision, revision);
             return null;
         }
@@ -255,14 +271,14 @@ internal sealed class WatchSession(
         }
     }
 
-    private void Start(EtcdWatch watch)
+    private void Start(EtcdWatch watch, bool isChecked)
     {
         _connection ??= _node!.Connect(caller.Principal, Received, TakesEvents);
         CountPartial(-watch.PartialChanges);
         _byNativeId.Remove(watch.NativeId);
         _byNativeId.Add(++_lastNativeId, watch);
         _resumption = backend.Resumption;
-        _connection!.Send(watch.Start(_lastNativeId));
+        _connection!.Send(watch.Start(_lastNativeId, isChecked));
     }
 
     private Task CancelAsync(EtcdWatch watch, long compactRevision, string reason = "")
@@ -288,8 +304,9 @@ internal sealed class WatchSession(
 
     private void RequestProgress()
     {
-        _wantsProgress = true;
-        _connection!.Send(new WatchProgressRequest());
+        // A notification that waits in the inbox is older than the request, and must not answer it.
+        if (!_isProgressPosted) Post(Signal.Progress);
+        _isProgressPosted = true;
     }
 
     private async Task HandleAsync(WatchAnswer answer)
@@ -360,7 +377,7 @@ internal sealed class WatchSession(
     private async Task RetryLaterAsync()
     {
         await Backend.PauseAsync(5 * Backend.RetryPause, _resumption, default);
-        Post(Timer.Retry);
+        Post(Signal.Retry);
     }
 
     private async Task NotifyIdleAsync()

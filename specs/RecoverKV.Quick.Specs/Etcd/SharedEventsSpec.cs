@@ -1,9 +1,10 @@
-using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Watches;
+using RecoverKV.Server.Web;
 using RecoverKV.Specs.State;
 using Api = RecoverKV.Server.Etcd.Api;
 
@@ -30,14 +31,14 @@ public sealed class SharedEventsSpec
         {
             var alone = new WatchChange(change.Item, change.Previous);
             Assert.Equal(Native(alone), Native(change));
-            Assert.Equal(Response(alone).ToByteArray(), Responses.Encoded(Response(change)).ToByteArray());
+            Assert.Equal(Binary(alone), Binary(change));
             Assert.Equal(GatewayJson.Of(Response(alone)), GatewayJson.Of(Response(change)));
         }
 
         Assert.Equal(3, changes.Count(change => change.Previous?.Text == "old"));
         Assert.Equal(2, Distinct(change => change.Shared!.Native));
-        Assert.Equal(2, Distinct(change => ((Api.EncodedEvents)Responses.Encoded(Response(change))).Events[0]));
-        Assert.Equal(2, Distinct(change => Responses.Event(change).Json));
+        Assert.Equal(2, Distinct(change => ((Api.Event)change.Shared!.Etcd!).Binary));
+        Assert.Equal(2, Distinct(change => ((Api.Event)change.Shared!.Etcd!).Json));
 
         int Distinct(Func<WatchChange, object?> of) =>
             changes.Select(of).Distinct(ReferenceEqualityComparer.Instance).Count();
@@ -48,7 +49,7 @@ public sealed class SharedEventsSpec
     {
         var changes = Changes(new string('v', 100_000), areLate: false);
 
-        Assert.All(changes, change => Assert.IsType<Api.WatchResponse>(Responses.Encoded(Response(change))));
+        Assert.All(changes, change => Assert.Contains(change.Item.Value, Pieces.Binary(Response(change))));
         Assert.Single(changes.Select(change => change.Item.Value).Distinct());
     }
 
@@ -71,6 +72,13 @@ public sealed class SharedEventsSpec
     private static byte[] Native(WatchChange change) =>
         WatchesCodec.Encode(new WatchReplies([new WatchAnswer(1, WatchStatus.Done, [change], 3)])).ToArray();
 
-    private static Api.WatchResponse Response(WatchChange change) =>
-        new() { Header = new() { Revision = 3 }, WatchId = 4, Fragment = true, Events = { Responses.Event(change) } };
+    private static byte[] Binary(WatchChange change) =>
+        [.. Pieces.Binary(Response(change)).SelectMany(piece => piece.ToArray())];
+
+    private static Api.WatchResponse Response(WatchChange change)
+    {
+        var events = new EventList();
+        events.Add(change);
+        return new() { Header = new() { Revision = 3 }, WatchId = 4, Fragment = true, Changes = events };
+    }
 }
