@@ -24,6 +24,9 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
     /// <summary>The objects of a request in the actor and in its client.</summary>
     internal const int RequestBytes = 3 * 1024;
 
+    // A replica builds the result of every transaction that it has admitted, so few large ones may be open.
+    private const int RangeBytes = 256 * 1024;
+
     private const int MinKnownSystems = 64;
 
     private readonly Usage _all = new();
@@ -114,12 +117,14 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
         pending.Usage = null;
     }
 
-    private static long MemoryOf(Pending pending) => RequestBytes + Copies * pending.Bytes;
+    private static long MemoryOf(Pending pending) =>
+        RequestBytes + Copies * pending.Bytes + (pending.ReturnsRange ? RangeBytes : 0);
 
     // Keep-alives, and a few small requests of each actor system, are limited only by their number.
     private bool TryReserve(Pending pending, Usage own)
     {
-        if (pending.Request is not LeaseKeepAlive && (own.Requests >= 4 || pending.Bytes > RequestBytes))
+        if (pending.Request is not LeaseKeepAlive
+            && (own.Requests >= 4 || pending.Bytes > RequestBytes || pending.ReturnsRange))
             return Memory?.Requests.TryTake(MemoryOf(pending)) != false;
         Memory?.Requests.Add(MemoryOf(pending));
         return true;
@@ -184,6 +189,8 @@ internal sealed class Pending(StoreRequest request, IActorRef replyTo, RequestOb
     internal bool NeedsWriter => request is StoreWrite or OpenSession or LeaseKeepAlive;
 
     internal long Bytes { get; } = RequestCheck.SizeOf(request);
+
+    internal bool ReturnsRange { get; } = request is Transact it && RequestCheck.ReturnsRange(it.Transaction);
 
     /// <summary>The <see cref="Stopwatch"/> timestamp from which its deadline counts.</summary>
     internal long Arrived { get; set; } = Stopwatch.GetTimestamp();

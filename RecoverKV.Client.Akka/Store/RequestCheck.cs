@@ -40,6 +40,16 @@ internal static class RequestCheck
         _ => 0,
     };
 
+    /// <summary>Whether a transaction may return many keys.</summary>
+    internal static bool ReturnsRange(Transaction transaction) =>
+        transaction.Then.Concat(transaction.Else).Any(operation => operation switch
+        {
+            TransactionOperation.Delete delete => delete is { ReturnPrevious: true, Range.Single: null },
+            TransactionOperation.Read read => read.Query is { CountOnly: false, Limit: 0 or > 64, Range.Single: null },
+            TransactionOperation.Nested nested => ReturnsRange(nested.Transaction),
+            _ => false,
+        });
+
     private static long SizeOf(KeyRange range) => 128 + range.Bytes;
 
     private static long SizeOf(Transaction transaction) =>

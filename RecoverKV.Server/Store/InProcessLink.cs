@@ -68,7 +68,8 @@ internal sealed class InProcessLink : INodeLink
 
         _node.MembershipChanged -= Deliver;
         _node.Network.Membership.Resumed -= Deliver;
-        _loop.Post(() => _owner?.Ended(this));
+        // The replica may remember this link for a while, and must not keep the client alive.
+        _loop.Post(() => Interlocked.Exchange(ref _owner, null)?.Ended(this));
     }
 
     // Runs on the replica's executor.
@@ -81,7 +82,7 @@ internal sealed class InProcessLink : INodeLink
         _loop.Post(() =>
         {
             Interlocked.Add(ref _undelivered, -bytes);
-            _owner!.Received(this, message);
+            _owner?.Received(this, message);
         });
     }
 }

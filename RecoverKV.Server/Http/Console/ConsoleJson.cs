@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -21,8 +22,8 @@ internal static class ConsoleJson
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         Converters =
         {
-            new Int64AsString(), Names<NodeStanding>(), Names<PermissionType>(), Names<SpaceState>(), Names<Tone>(),
-            Names<ChangeAuthor>(), Names<ChangeCause>(), Names<DiffKind>(), Names<RevertAction>(),
+            new Int64AsString(), new Base64Bytes(), Names<NodeStanding>(), Names<PermissionType>(), Names<SpaceState>(),
+            Names<Tone>(), Names<ChangeAuthor>(), Names<ChangeCause>(), Names<DiffKind>(), Names<RevertAction>(),
         },
     });
 
@@ -62,6 +63,19 @@ internal static class ConsoleJson
         where T : struct, Enum => new(JsonNamingPolicy.CamelCase);
 
     public sealed record Failure(string Error, bool IsRefused, int Status);
+
+    private sealed class Base64Bytes : JsonConverter<byte[]>
+    {
+        public override byte[] Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            var text = new byte[reader.ValueSpan.Length];
+            var status = Base64.DecodeFromUtf8InPlace(text.AsSpan(0, reader.CopyString(text)), out var length);
+            return status == OperationStatus.Done ? text[..length] : throw new JsonException();
+        }
+
+        public override void Write(Utf8JsonWriter writer, byte[] value, JsonSerializerOptions options) =>
+            writer.WriteBase64StringValue(value);
+    }
 
     private sealed class Int64AsString : JsonConverter<long>
     {
