@@ -450,8 +450,14 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
         throw new ObjectDisposedException(typeof(RecoverKvClient).FullName);
     }
 
-    private static GetResult Result(ReadAnswer answer, int index) => new(
-        Detach.Of(answer.Versions[index]),
+    /// <summary>A get whose value is a slice of its message, or of the replica in this process.</summary>
+    internal Task<GetResult> GetSliceAsync(Key key, ReadConsistency consistency) => _telemetry.Start("get").Track(
+        ReadAsync([key], consistency, static answer => Result(answer, answer.Versions[0]), default));
+
+    private static GetResult Result(ReadAnswer answer, int index) => Result(answer, Detach.Of(answer.Versions[index]));
+
+    private static GetResult Result(ReadAnswer answer, Contracts.Version? version) => new(
+        version,
         answer.AgeMilliseconds < 0 ? null : TimeSpan.FromMilliseconds(answer.AgeMilliseconds));
 
     private static readonly Func<ReadAnswer, IReadOnlyList<GetResult>> Results = static answer =>

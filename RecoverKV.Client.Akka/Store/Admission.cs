@@ -53,6 +53,7 @@ internal sealed class Admission(StoreLimits limits, RequestObserver? observer = 
                 ? Busy(request, $"this actor system has {own.Requests} requests with {own.Bytes} bytes in flight.")
             : !TryReserve(pending, own) ? Busy(request, "the node has no memory for it now.")
             : null;
+        if (Memory is not null) pending.Result = new ResultMemory(Memory.Results);
         if (refusal is not null) pending.Reply(refusal);
         else Count(pending.Usage = own, 1, pending.Bytes);
         return refusal is null ? pending : null;
@@ -183,7 +184,7 @@ internal sealed class Pending(StoreRequest request, IActorRef replyTo, RequestOb
     /// <summary>Where it is counted; null if it is not.</summary>
     internal Admission.Usage? Usage { get; set; }
 
-    /// <summary>Counts the result of a write on a node.</summary>
+    /// <summary>Counts its result on a node.</summary>
     internal ResultMemory? Result { get; set; }
 
     internal bool NeedsWriter => request is StoreWrite or OpenSession or LeaseKeepAlive;

@@ -154,7 +154,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
             if (Connected() is not { } client) return false;
             if (pending.Request is not Watch watch)
             {
-                AnswerLater(pending, _admission.Reads.ReplyToAsync(pending.Request, client, _clients.Deadline));
+                AnswerLater(
+                    pending, _admission.Reads.ReplyToAsync(pending.Request, client, _clients.Deadline, pending.Result));
                 return true;
             }
 
@@ -171,7 +172,6 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
             return true;
         }
 
-        pending.Result = _admission.Memory is { } memory ? new ResultMemory(memory.Results) : null;
         _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer, pending.Result)));
         if (_writes.Count == 1) AnswerWrites();
         return true;

@@ -16,11 +16,33 @@ internal sealed class StoreReads
 
     /// <summary>Returns the reply, or fails with the exception of the native client. A large read waits for its
     /// turn until the deadline.</summary>
-    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client, TimeSpan deadline)
+    /// <param name="request">The request.</param>
+    /// <param name="client">Reads the keys.</param>
+    /// <param name="deadline">The time limit.</param>
+    /// <param name="memory">Counts the reply on a node, which only encodes it; null in an application.</param>
+    internal async Task<StoreReply> ReplyToAsync(
+        StoreRequest request, RecoverKvClient client, TimeSpan deadline, ResultMemory? memory)
+    {
+        var reply = await ReadAsync(request, client, deadline, isCopied: memory is null).ConfigureAwait(false);
+        var fits = memory is null || reply switch
+        {
+            ValueRead { Value: { } value } => memory.TryHold(value.Bytes.Length),
+            RangePage { Items: var items } => memory.TryHold(
+                items.Sum(static item => (long)item.Key.Length + item.Value.Length), items.Count),
+            LeaseInfo { Keys: var keys } => memory.TryHold(keys.Sum(static key => (long)key.Length), keys.Count),
+            _ => true,
+        };
+        return fits ? reply : Failures.NotStarted(request, FailureReason.Busy, "the node has no memory for the reply.");
+    }
+
+    private async Task<StoreReply> ReadAsync(
+        StoreRequest request, RecoverKvClient client, TimeSpan deadline, bool isCopied)
     {
         if (request is Get get)
         {
-            var read = await client.GetAsync(get.Key, get.Consistency).ConfigureAwait(false);
+            var read = await (isCopied
+                ? client.GetAsync(get.Key, get.Consistency)
+                : client.GetSliceAsync(get.Key, get.Consistency)).ConfigureAwait(false);
             return new ValueRead(get.Key, StoredValue.Of(read.Version)) { Age = read.Age };
         }
 

@@ -3,8 +3,7 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Writes;
 
-/// <summary>Counts the result of one write from its replica until a front has passed it on. A write that is applied
-/// cannot wait or be refused, so a result without memory is omitted. Thread-safe.</summary>
+/// <summary>Counts the result of one request from its replica until a front has passed it on. Thread-safe.</summary>
 internal sealed class ResultMemory(ByteBudget budget) : IDisposable
 {
     // The reservation of a request covers a result of this size.
@@ -15,15 +14,22 @@ internal sealed class ResultMemory(ByteBudget budget) : IDisposable
 
     private long _taken;
 
-    /// <summary>The response, without its keys and values if they do not fit.</summary>
+    /// <summary>The response, without its keys and values if they do not fit. An applied write cannot be
+    /// refused.</summary>
     internal WriteAnswer Fit(WriteAnswer answer)
     {
         var bytes = RangesCodec.SizeOf(answer.Transaction) + BytesPerItem * ItemsOf(answer.Transaction);
         foreach (var version in answer.Previous) bytes += version?.Value.Length ?? 0;
-        if (bytes <= Free) return answer;
-        if (!budget.TryTake(bytes)) return answer.WithoutResults();
+        return TryHold(bytes) ? answer : answer.WithoutResults();
+    }
+
+    /// <summary>Counts a result of this size; false if it does not fit.</summary>
+    internal bool TryHold(long bytes, int items = 0)
+    {
+        if ((bytes += BytesPerItem * items) <= Free) return true;
+        if (!budget.TryTake(bytes)) return false;
         if (Interlocked.CompareExchange(ref _taken, bytes, 0) != 0) budget.Return(bytes);
-        return answer;
+        return true;
     }
 
     public void Dispose()

@@ -58,7 +58,7 @@ internal static class ActorFloods
         origin.String(1, system);
         origin.String(2, "127.0.0.1");
         origin.Int(3, 1);
-        origin.String(4, "akka.tcp");
+        origin.String(4, "tcp");
         instruction.Int(1, 1);
         instruction.Bytes(2, [.. Field(1, origin.Written), 0x11, .. BitConverter.GetBytes(1L)]);
         return Field(2, instruction.Written);
