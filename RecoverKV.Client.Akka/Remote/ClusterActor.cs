@@ -125,8 +125,9 @@ internal sealed class ClusterActor : UntypedActor, IWithTimers
     private void Send(Call call)
     {
         if (call.IsDone) return;
+        var needsSequencer = call.Pending.NeedsWriter || call.Pending.Request is LeaseTimeToLive;
         if (call is { NeedsNumber: true, Numbered: null }) _unnumbered.Enqueue(call);
-        else if (_nodes.Choose(call.Pending.NeedsWriter, call.Refusals) is not { Store: { } store } node)
+        else if (_nodes.Choose(needsSequencer, call.Refusals) is not { Store: { } store } node)
             _waiting.Enqueue(call);
         else
         {

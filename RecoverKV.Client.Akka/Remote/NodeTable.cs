@@ -70,12 +70,13 @@ internal sealed class NodeTable(IEnumerable<ActorPath> given)
 
     internal Node? Find(Address address) => _nodes.Find(node => node.IsAt(address));
 
-    /// <summary>The node for a request; null if all are away. Writes go to the sequencer, which saves a hop. Each
-    /// application has its own node for the rest, and a request that finds nodes busy goes to the next ones.</summary>
-    internal Node? Choose(bool isWrite, int refusals)
+    /// <summary>The node for a request; null if all are away. What needs the sequencer goes there, which saves a hop.
+    /// Each application has its own node for the rest, and a request that finds nodes busy goes to the next
+    /// ones.</summary>
+    internal Node? Choose(bool needsSequencer, int refusals)
     {
-        if (isWrite && refusals == 0 && _nodes.Find(static node => node is { Standing: Standing.Serves, Leads: true })
-            is { } sequencer)
+        if (needsSequencer && refusals == 0
+            && _nodes.Find(static node => node is { Standing: Standing.Serves, Leads: true }) is { } sequencer)
             return sequencer;
         return _best.Count == 0 ? null : _best[(_first + refusals) % _best.Count];
     }

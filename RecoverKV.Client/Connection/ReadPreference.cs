@@ -4,11 +4,10 @@ namespace RecoverKV.Client.Connection;
 
 /// <summary>The nodes that a client reads from in preference to the in-sync members.</summary>
 /// <param name="Zone">The client's zone; null if it has none.</param>
-/// <param name="OwnNode">The node whose front the client serves; null for other clients. A front reads from its own
-/// replica while that is outside the in-sync set, which is what an observer is for.</param>
+/// <param name="OwnNode">The node whose front the client serves; null for other clients. Reading from it
+/// needs no socket.</param>
 internal sealed record ReadPreference(string? Zone, ContactPoint? OwnNode)
 {
     /// <summary>Whether a member or an observer is preferred.</summary>
-    internal bool Prefers(NodeAddress node, NodeRoute route) =>
-        (Zone is not null && route.Zone == Zone) || (!node.InSync && route.Where == OwnNode);
+    internal bool Prefers(NodeRoute route) => (Zone is not null && route.Zone == Zone) || route.Where == OwnNode;
 }

@@ -17,7 +17,7 @@ internal sealed class RouteTable
         var inSync = view.Nodes.Where(n => n.InSync).Select(n => n.Node).ToHashSet();
         InSync = Array.FindAll(nodes, n => inSync.Contains(n.Node));
         Preferred = preference is null ? [] : Array.FindAll(
-            All, route => view.MembersAndObservers.Any(n => n.Node == route.Node && preference.Prefers(n, route)));
+            All, route => preference.Prefers(route) && view.MembersAndObservers.Any(n => n.Node == route.Node));
         Called = [.. nodes.Union(Preferred)];
     }
 

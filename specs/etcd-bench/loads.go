@@ -84,7 +84,7 @@ var loads = []load{
 	{"status", "status", "status", smallKeys, 1, ""},
 	{"members", "member list", "members", smallKeys, 1, "command"},
 	{"connect", "connect and get", "connect", smallKeys, 1, ""},
-	{"keep-alive", "keep-alive on a new stream", "keep-alive", smallKeys, 16, dotnet},
+	{"keep-alive", "keep-alive", "keep-alive", smallKeys, 16, dotnet},
 	{"time-to-live", "a lease's time to live", "time-to-live", smallKeys, 1, dotnet},
 	{"watch-create", fmt.Sprint("creating ", createdWatches, " watches"), "watches", smallKeys, 1, ""},
 	{"watch-catch-up", "watch that catches up with {keys} events", "catch-up", smallKeys, 1, ""},

@@ -17,10 +17,10 @@ public sealed class ReadPreferenceSpec
     [InlineData("o", 0, "o")]
     [InlineData("l", 0, "a b")]
     [InlineData("nowhere", 0, "a b")]
-    [InlineData(null, 5001, "a b")]
+    [InlineData(null, 5001, "a")]
     [InlineData(null, 5003, "c")]
     [InlineData(null, 5004, "o")]
-    public void A_client_prefers_its_zone_and_a_front_its_own_node_outside_the_set(string? zone, int own, string nodes)
+    public void A_client_prefers_its_zone_and_a_front_its_own_node(string? zone, int own, string nodes)
     {
         Offer(new ReadPreference(zone, new ContactPoint("127.0.0.1", own)));
 
