@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Collection;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Accounting;
@@ -5,12 +6,13 @@ namespace RecoverKV.Actors.Accounting;
 /// <summary>The one budget on which the buffers of all key spaces of a node draw. Each use gets its floor while the
 /// pool is empty, so that none can stall another. Thread-safe once all uses are added.</summary>
 /// <param name="bytes">Its size until a <see cref="MemoryAccount"/> sets one.</param>
-internal sealed class BufferPool(long bytes)
+/// <param name="collector">Is checked before a large buffer is taken, because its copies become garbage.</param>
+internal sealed class BufferPool(long bytes, GarbageCollector? collector = null)
 {
     private readonly Dictionary<Use, ByteBudget> _uses = [];
 
     /// <summary>The whole. The connections to peers, which are never refused, count only here.</summary>
-    public ByteBudget Budget { get; } = new(bytes);
+    public ByteBudget Budget { get; } = new(bytes) { BeforeLarge = collector is null ? null : collector.Check };
 
     /// <summary>What is taken, and what the floors may still take.</summary>
     public long Reserved

@@ -2,8 +2,8 @@ namespace RecoverKV.Actors.Collection;
 
 /// <summary>
 /// Collects garbage before it fills a limited heap. .NET would collect at the limit, but that collection keeps the
-/// regions that it frees committed, so an allocation that needs a new page elsewhere can still fail. The replicas drive
-/// the checks, because a replay or a scan fills the heap faster than a timer fires. Thread-safe.
+/// regions that it frees committed, so an allocation that needs a new page elsewhere can still fail. The replicas and
+/// large reservations drive the checks, because they fill the heap faster than a timer fires. Thread-safe.
 /// </summary>
 /// <param name="limit">The heap limit.</param>
 /// <param name="allocated">All bytes allocated so far, which must be cheap to read.</param>

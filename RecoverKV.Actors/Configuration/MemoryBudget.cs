@@ -154,7 +154,7 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
                 $"many messages of this size at once need {ByteSize.Down(FramesInLimit * frameSize)} of memory, "
                 + $"but this node has {ByteSize.Down(limit)} (recoverkv.{Path}); as the sequencer, it refuses "
                 + $"writes above {ByteSize.Down(budget.MaxWrite)}");
-        var pool = new BufferPool(Math.Max(0, budget.Limits.DataCap));
+        var pool = new BufferPool(Math.Max(0, budget.Limits.DataCap), budget.Collector);
         foreach (var use in Buffers) pool.Add(use, budget.Floor(use), budget.Cap(use));
         return budget with { Pool = pool };
     }

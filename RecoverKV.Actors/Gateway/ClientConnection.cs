@@ -31,10 +31,10 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private readonly string _from;
     private readonly ClientCredentials _credentials;
     private readonly NodeMetrics? _metrics;
-    private readonly NativeRequests? _requests;
+    private volatile NativeRequests? _requests;
     private IActorRef _gateway = ActorRefs.Nobody;
     private long _heardAt = Environment.TickCount64;
-    private volatile bool _watches, _backsUp;
+    private volatile bool _watches;
     private volatile Principal _principal;
     private volatile bool _isLoggingIn;
     private volatile bool _hasCalled;
@@ -43,7 +43,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     private long _untaken;
     private long _untakenSince;
 
-    /// <summary>Sent to the gateway when the connection of a client with watches or a backup has ended.</summary>
+    /// <summary>Sent to the gateway when the connection of a client that has made a request has ended.</summary>
     internal sealed class Gone
     {
         public static readonly Gone Instance = new();
@@ -125,12 +125,13 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     /// <summary>Whether a response of this size may be added to its unsent ones.</summary>
     internal bool MayAnswer(long bytes) => _link.Pending + bytes <= Enough && _context.HasRoom(bytes);
 
-    /// <summary>Whether all clients together have memory for one more answer. Small ones always fit.</summary>
-    internal bool HasMemoryFor(long bytes) => bytes <= SmallAnswer || _context.HasRoom(bytes);
+    /// <summary>Whether all clients together have memory for one more answer, beside those that are about to be
+    /// sent. Small ones always fit.</summary>
+    internal bool HasMemoryFor(long bytes, long others = 0) => bytes <= SmallAnswer || _context.HasRoom(bytes + others);
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is not IClientMessage answer) return;
+        if (message is not IClientMessage answer || _link.IsClosed) return;
         _requests?.Sending(answer);
         var bytes = ClientCodec.Encode(answer);
         _context.MakeRoom(bytes.Length);
@@ -161,7 +162,6 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
 
         _hasCalled = true;
         _watches |= message is WatchRequest;
-        _backsUp |= message is BackupRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);
         _context.Unhandled.Add(frame.Length, message switch
@@ -184,7 +184,9 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     {
         _context.Leave(this);
         _metrics?.Disconnected(Front.Native);
-        if (_watches || _backsUp) _gateway.Tell(Gone.Instance, this);
+        // The sequencer remembers a client for a while.
+        _requests = null;
+        if (_hasCalled) _gateway.Tell(Gone.Instance, this);
     }
 
     private async Task LoginAsync(LoginRequest request)

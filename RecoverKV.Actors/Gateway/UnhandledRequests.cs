@@ -14,6 +14,11 @@ internal sealed class UnhandledRequests(ByteBudget budget, Func<Task> markAsync)
     // Other clients' requests wait behind these.
     private const int MaxBytes = 4 * 1024 * 1024;
 
+    // Each resumed connection passes on a request, however large it is.
+    private const int ResumedAtOnce = 32;
+
+    private readonly Queue<TaskCompletionSource> _paused = new();
+    private bool _isResuming;
     private Task _handled = Task.CompletedTask;
 
     // The weights also count the pages that the requests ask for, which take time to build.
@@ -21,12 +26,23 @@ internal sealed class UnhandledRequests(ByteBudget budget, Func<Task> markAsync)
     private long _marked;
 
     /// <summary>What a connection must wait for before its next request; null if it need not wait.</summary>
-    /// <remarks>Each gets a task of its own, because a task resumes only its first awaiter without the thread
-    /// pool.</remarks>
-    public Task? Pause => !_handled.IsCompleted && (Volatile.Read(ref _marked) > MaxBytes || budget.Free <= 0)
-        ? _handled.ContinueWith(
-            static _ => { }, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
-        : null;
+    public Task? Pause
+    {
+        get
+        {
+            if (_handled.IsCompleted || Volatile.Read(ref _marked) <= MaxBytes && budget.Free > 0) return null;
+            var turn = new TaskCompletionSource();
+            lock (_paused)
+            {
+                _paused.Enqueue(turn);
+                if (_isResuming) return turn.Task;
+                _isResuming = true;
+            }
+
+            _ = ResumeAsync(_handled);
+            return turn.Task;
+        }
+    }
 
     /// <summary>Counts a request that has been passed on.</summary>
     /// <param name="length">The length of its frame.</param>
@@ -37,6 +53,25 @@ internal sealed class UnhandledRequests(ByteBudget budget, Func<Task> markAsync)
         _unmarked = (_unmarked.Bytes + bytes, _unmarked.Weight + bytes + 32 * items);
         if (_unmarked.Weight < MarkedBytes) return;
         (_handled, _unmarked) = (HoldAsync(_unmarked.Bytes, _unmarked.Weight), default);
+    }
+
+    // A few at a time, in their order, so that the requests of the fronts wait behind few of theirs.
+    private async Task ResumeAsync(Task handled)
+    {
+        for (; ; handled = markAsync())
+        {
+            await handled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var turns = new List<TaskCompletionSource>();
+            bool hasMore;
+            lock (_paused)
+            {
+                while (turns.Count < ResumedAtOnce && _paused.TryDequeue(out var turn)) turns.Add(turn);
+                hasMore = _isResuming = _paused.Count > 0;
+            }
+
+            foreach (var turn in turns) turn.SetResult();
+            if (!hasMore) return;
+        }
     }
 
     private async Task HoldAsync(long bytes, long weight)

@@ -22,6 +22,9 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     private readonly List<Caller> _waiting = [];
     private TimeSpan _evictAt;
 
+    // The values that the next flush will copy for all clients.
+    private long _readBytes;
+
     private sealed class Caller(IActorRef client) : ICaller
     {
         public IActorRef Client { get; } = client;
@@ -119,15 +122,18 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         }
 
         caller.ReadBytes += bytes;
+        if (caller.Link is ClientConnection) _readBytes += bytes;
         caller.Reads.Add(answer);
     }
 
     // The bytes that already wait in the client's connection count too.
-    private static bool MayAnswer(Caller caller, long bytes)
+    private bool MayAnswer(Caller caller, long bytes)
     {
-        if (caller.ReadBytes == 0) return caller.Link is not ClientConnection first || first.HasMemoryFor(bytes);
+        var connection = caller.Link as ClientConnection;
+        if (connection?.HasMemoryFor(bytes, _readBytes) == false) return false;
+        if (caller.ReadBytes == 0) return true;
         bytes += caller.ReadBytes;
-        return bytes <= StepBytes && (caller.Link is not ClientConnection connection || connection.MayAnswer(bytes));
+        return bytes <= StepBytes && connection?.MayAnswer(bytes) != false;
     }
 
     /// <summary>A page with a single item may be too large, if the value was stored under a higher limit.</summary>
@@ -190,6 +196,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         }
 
         _waiting.Clear();
+        _readBytes = 0;
     }
 
     private Caller Audited(ICaller to, AccessError error, string? text)

@@ -34,6 +34,9 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// total keeps the same part of itself free as this budget does.</summary>
     internal long? Floor { get; init; }
 
+    /// <summary>Is called on the taker's thread before a reservation that is not small.</summary>
+    internal Action? BeforeLarge { get; init; }
+
     /// <summary>The total usage up to which large reservations are granted.</summary>
     internal long MaxLarge => MaxBytes - MaxBytes / 8;
 
@@ -62,6 +65,7 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>Reserves the bytes at once, unless the usage would exceed the ceiling.</summary>
     internal bool TryTake(long bytes, long ceiling)
     {
+        if (bytes > Small) BeforeLarge?.Invoke();
         if (!TryTakeOwn(bytes, ceiling)) return false;
         if (total is null || TryAddToFloor(bytes, Taken - Interlocked.Read(ref _pending) - bytes)) return true;
         // A ceiling above the limit is for bytes that exist already.
@@ -76,6 +80,7 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <summary>Counts bytes that are in memory already, even beyond the limit.</summary>
     internal void Add(long bytes)
     {
+        if (bytes > Small) BeforeLarge?.Invoke();
         Interlocked.Add(ref _taken, bytes);
         total?.Add(bytes);
     }
@@ -95,6 +100,7 @@ internal sealed class ByteBudget(long limit, ByteBudget? total = null)
     /// <returns>False on a timeout, or if the reservation is too large ever to be granted.</returns>
     internal async ValueTask<bool> TakeAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)
     {
+        if (bytes > Small) BeforeLarge?.Invoke();
         var since = TimeProvider.System.GetTimestamp();
         if (!await TakeOwnAsync(bytes, timeout, cancellation).ConfigureAwait(false)) return false;
         if (total is null) return true;

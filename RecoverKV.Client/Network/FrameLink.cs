@@ -272,6 +272,8 @@ internal sealed class FrameLink
     /// <inheritdoc cref="FrameReader.MidFrameSince"/>
     internal long MidFrameSince => _isPaused ? 0 : _incoming.MidFrameSince;
 
+    internal bool IsClosed => Volatile.Read(ref _isClosed);
+
     /// <summary>The number of bytes waiting to be sent.</summary>
     internal long Pending
     {

@@ -42,6 +42,20 @@ public sealed class UnhandledRequestsSpec
         Assert.Equal(0, _budget.Taken);
     }
 
+    [Fact]
+    public async Task Many_paused_connections_resume_a_few_at_a_time_and_in_order()
+    {
+        var requests = new UnhandledRequests(_budget, Mark);
+        requests.Add(2 * MiB);
+        var pauses = Enumerable.Range(0, 70).Select(_ => requests.Pause!).ToList();
+
+        foreach (var resumed in (int[])[32, 64, 70])
+        {
+            await Task.Run(_markers[^1].SetResult);
+            Assert.Equal(pauses[..resumed], pauses.Where(pause => pause.IsCompleted));
+        }
+    }
+
     private Task Mark()
     {
         _markers.Add(new TaskCompletionSource());
