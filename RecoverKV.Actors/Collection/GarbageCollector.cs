@@ -60,7 +60,15 @@ internal sealed class GarbageCollector
             GC.RefreshMemoryLimit();
         }
 
-        if (HasHeapLimit) _headroom = new(HeapLimit, () => Allocated, () => HeapBytes, () => Collect(isBlocking: true));
+        if (HasHeapLimit)
+        {
+            _headroom = new(HeapLimit, () => Allocated, () => HeapBytes, () => Collect(isBlocking: true))
+            {
+                Committed = ReadCommitted,
+                Decommit = Decommit,
+            };
+        }
+
         _ = Task.WhenAll(CollectGrowthAsync(), CollectWhenQuietAsync(), ShrinkWhenIdleAsync());
     }
 
@@ -76,6 +84,16 @@ internal sealed class GarbageCollector
         var bytes = Setting("GCHeapHardLimit") > 0 ? Math.Min(HeapLimit / 3 * 4, machine) : HeapLimit;
         return (bytes + MiB / 2) / MiB * MiB;
     }
+
+    // .NET reports it as of the last collection.
+    private static long ReadCommitted()
+    {
+        var last = GC.GetGCMemoryInfo();
+        return last.TotalCommittedBytes + Math.Max(0, HeapBytes - (last.HeapSizeBytes - last.FragmentedBytes));
+    }
+
+    private static void Decommit() =>
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     private static void Collect(bool isBlocking = false) =>
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, isBlocking);
@@ -132,7 +150,7 @@ internal sealed class GarbageCollector
             else if (++idleTimes == 4 && HeapBytes < 4 * small) Collect();
             else if (idleTimes == 5 && HeapBytes < small)
             {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                Decommit();
                 shrunkAt = Allocated;
             }
             else if (Allocated - shrunkAt >= Idle)

@@ -22,7 +22,17 @@ internal sealed class HeapHeadroom(long limit, Func<long> allocated, Func<long> 
     // The smallest heap since the last collection, which is about what is alive.
     private long _least;
 
-    /// <summary>Collects if the heap is near its limit, and has grown by half of what was free.</summary>
+    // The committed bytes without objects that the last decommit has left.
+    private long _unused;
+
+    /// <summary>An upper bound of the committed memory, which is what the limit applies to.</summary>
+    public Func<long> Committed { get; init; } = static () => 0;
+
+    /// <summary>A collection that also returns all free regions to the system.</summary>
+    public Action Decommit { get; init; } = static () => { };
+
+    /// <summary>Collects if the heap is near its limit, and has grown by half of what was free. Decommits if free
+    /// regions take the rest.</summary>
     public void Check()
     {
         var now = allocated();
@@ -32,9 +42,18 @@ internal sealed class HeapHeadroom(long limit, Func<long> allocated, Func<long> 
             Volatile.Write(ref _checkedAt, now);
             var bytes = heapBytes();
             _least = Math.Min(_least, bytes);
-            if (bytes < _near || bytes - _least < Math.Max(MinGrowth, (limit - _least) / 2)) return;
-            collect();
-            _least = heapBytes();
+            var committed = Committed();
+            if (committed > limit - MinGrowth && committed - bytes > _unused + Math.Max(MinGrowth, limit / 16))
+            {
+                Decommit();
+                _least = heapBytes();
+                _unused = Committed() - _least;
+            }
+            else if (bytes >= _near && bytes - _least >= Math.Max(MinGrowth, (limit - _least) / 2))
+            {
+                collect();
+                _least = heapBytes();
+            }
         }
     }
 }

@@ -46,6 +46,24 @@ public sealed class HeapHeadroomSpec
         Assert.Equal(0, heap.Collections);
     }
 
+    [Theory]
+    [InlineData(120, 62, 0)]
+    [InlineData(173, 62, 1)]
+    [InlineData(173, 165, 0)]
+    public void Free_regions_are_returned_once_if_they_fill_the_limit(long committed, long live, int expected)
+    {
+        var (allocated, decommits) = (0L, 0);
+        var headroom = new HeapHeadroom(176 * MiB, () => allocated += MiB, () => live * MiB, () => { })
+        {
+            Committed = () => committed * MiB,
+            Decommit = () => decommits++,
+        };
+
+        for (var i = 0; i < 10; i++) headroom.Check();
+
+        Assert.Equal(expected, decommits);
+    }
+
     // A heap that only HeapHeadroom collects.
     private sealed class Heap
     {
